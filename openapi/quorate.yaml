@@ -7273,8 +7273,8 @@ paths:
       - name: who
         in: query
         description: "The identity to check, as scheme:id. A bare name matches every\
-          \ identity with that name in the policy and the ACL that apply at the path.\
-          \ Default: the caller."
+          \ identity with that name in the policy and the ACL that apply at the path;\
+          \ digest:NAME matches those of that scheme. Default: the caller."
         schema:
           type: string
         example: group:payments
@@ -8295,6 +8295,29 @@ paths:
           enum:
           - limits
           - all
+      - name: consistency
+        in: query
+        description: "Read consistency. linearizable (default): reflects every write\
+          \ acknowledged before the request. session: at least as recent as Quorate-Min-Zxid.\
+          \ local: this member's current state, which may be stale."
+        schema:
+          type: string
+          enum:
+          - linearizable
+          - session
+          - local
+      - name: Quorate-Min-Zxid
+        in: header
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
+        schema:
+          type: string
+      - name: Quorate-Max-Staleness
+        in: header
+        description: "With consistency=local or session: the maximum staleness, such\
+          \ as 2s. Returns 503 if this member's data may be older."
+        schema:
+          type: string
       responses:
         "200":
           description: The settings.
@@ -9846,6 +9869,10 @@ components:
           description: The paths of existing rules that the caller may change.
           items:
             type: string
+        secretRulesTag:
+          type: string
+          description: "Changes whenever a rule that marks secrets does: discard the\
+            \ values that were read before. Absent if the caller is not admitted."
         readableServices:
           type: array
           description: The services that the caller may read. Absent if it may list

@@ -184,7 +184,7 @@ client.addEventListener('access', ({ detail: previous }) => {
 const account = {
   // At once, because the next caller's content needs a member that responds.
   signingOut: () => {
-    node.discardEditor();
+    node.closeEditor();
     dropAllDrafts();
     clearAll();
   },

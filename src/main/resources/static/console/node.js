@@ -98,8 +98,9 @@ export class NodePane extends EventTarget {
     }
   }
 
-  /** Closes the editor and discards its text. */
-  discardEditor() {
+  /** Closes the editor, which then writes no more drafts. */
+  closeEditor() {
+    this.keep();
     this.#editor = null;
   }
 

@@ -92,7 +92,7 @@ class ConsolePrivacyIT extends ConsoleTestBase {
 
     browser.run("location.hash = '#/';");
     browser.await("document.querySelector('#node .paths')");
-    type("#path", MARKER);
+    type("#path", MARKER.substring(1));
     browser.await("document.querySelector('#found').innerText.match(/No matches/g).length === 2");
     browser.run("location.hash = '#/tenants/foreign/login';");
     browser.await("document.querySelector('#node .absent h1').textContent === 'Permission denied'");

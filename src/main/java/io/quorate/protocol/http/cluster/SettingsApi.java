@@ -17,6 +17,7 @@ interface SettingsApi {
       name = "view",
       description = "Has no effect: the response has every setting.",
       oneOf = {"limits", "all"})
+  @Api.ConsistencyParams
   @Api.Returns(description = "The settings.", json = ClusterSchemas.ClusterSettings.class)
   Response settings(ApiRequest request);
 

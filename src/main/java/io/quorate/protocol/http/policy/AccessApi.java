@@ -75,7 +75,7 @@ interface AccessApi {
       @Schema(
               description =
                   "Changes whenever a rule that marks secrets does: discard the values that were"
-                      + " read before. Absent if the caller is not admitted.")
+                      + " read before. Absent if the caller may read nothing.")
           @Nullable String secretRulesTag,
       @Schema(description = "The services that the caller may read. Absent if it may list them.")
           @Nullable List<String> readableServices,

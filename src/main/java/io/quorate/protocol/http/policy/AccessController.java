@@ -77,18 +77,20 @@ class AccessController implements AccessApi {
     List<ZPath> roots = tree.readableRoots();
     KeyPermissions keys = KeyPermissions.forHttpRead(state, identities);
     Clearance clearance = isOperator ? Clearance.GRANTED : Clearance.of(state, identities);
-    boolean isAdmitted = clearance.includes(Clearance.PUBLIC_READ);
+    int znodePerms = tree.permissionsAnywhere(roots);
+    int keyPerms = permissionsAnywhere(keys);
+    boolean mayReadValues = ((znodePerms | keyPerms) & Acl.READ) != 0;
     return new CallerAccess(
         displayName(caller.presentedIdentities()),
         IdentityController.publishedIdentities(caller),
         isOperator,
-        isAdmitted,
+        clearance.includes(Clearance.PUBLIC_READ),
         clearance.includes(Clearance.GRANTED),
         roots.stream().map(ZPath::toString).toList(),
-        Json.permissions(tree.permissionsAnywhere(roots)),
-        Json.permissions(permissionsAnywhere(keys)),
+        Json.permissions(znodePerms),
+        Json.permissions(keyPerms),
         editableRules(state, identities),
-        isAdmitted ? secretRulesTag(state) : null,
+        mayReadValues ? secretRulesTag(state) : null,
         state.isAllowedAt(Acl.READ, identities, servicesPath) ? null : servicesAmong(roots),
         parent == null ? null : tree.writableChildren(parent),
         key.size() == 0 ? null : keys.mayWrite(KeyRange.of(key)));
