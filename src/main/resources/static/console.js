@@ -106,7 +106,7 @@ function showConnection() {
   }
   if (watch.state === 'live' && !freshness.isResponding) {
     chip.dataset.state = 'lost';
-    chip.textContent = 'no response';
+    chip.textContent = 'offline';
     chip.title = 'This member is not responding, so there are no live updates.';
     return;
   }

@@ -355,7 +355,11 @@ export class NodePane extends EventTarget {
 
   #draw() {
     clearTimeout(this.#loadingTimer);
-    this.#pane.dataset.path = this.#path;
+    if (this.#pane.dataset.path !== this.#path) {
+      // The focus must not pass to a button of another znode.
+      this.#pane.replaceChildren();
+      this.#pane.dataset.path = this.#path;
+    }
     this.#editor?.newest(this.#node);
     redraw(this.#pane, () => this.#parts());
   }

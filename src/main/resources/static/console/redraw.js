@@ -6,6 +6,8 @@
  */
 
 const ROW = '[data-key], tr';
+/** A region that scrolls has a `tabindex`. Reading every element's scroll position would lay out all of a large value. */
+const STATEFUL = 'details, textarea, [tabindex], a, button, input, select, summary';
 const CLICK_POLL_MS = 50;
 
 /** @type {WeakMap<Element, number>} the timers of the redraws that wait for the end of a click */
@@ -33,7 +35,7 @@ export function redraw(container, render) {
     postponed.set(container, setTimeout(() => redraw(container, render), CLICK_POLL_MS));
     return;
   }
-  const states = [...container.querySelectorAll('*')].filter(hasState).map((element) => stateOf(element, container));
+  const states = [...container.querySelectorAll(STATEFUL)].filter(hasState).map((element) => stateOf(element, container));
   place(container, [render()].flat(Infinity).filter(Boolean).map((part) => (typeof part === 'string' ? new Text(part) : part)));
   states.forEach((state) => restore(state, container));
 }

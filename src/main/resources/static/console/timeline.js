@@ -43,7 +43,10 @@ export class Timeline {
   constructor(client, path) {
     this.#client = client;
     this.#path = path;
-    this.#purge = purgeButton(client, `path=${encodeURIComponent(path)}`, path, () => this.#read());
+    this.#purge = purgeButton(client, `path=${encodeURIComponent(path)}`, path, () => {
+      this.#diffs.clear();
+      return this.#read();
+    });
     this.element = el('details', { class: 'card timeline' },
       el('summary', { class: 'card-head' }, el('h2', {}, 'History')),
       el('form', { class: 'history-of', on: { submit: (event) => this.#goTo(event) } }, this.#choice,
