@@ -6675,7 +6675,7 @@ components:
         secretRulesTag:
           type: string
           description: "Changes whenever a rule that marks secrets does: discard the\
-            \ values that were read before. Absent if the caller is not admitted."
+            \ values that were read before. Absent if the caller may read nothing."
         readableServices:
           type: array
           description: The services that the caller may read. Absent if it may list

@@ -1,6 +1,6 @@
 /** Who asks: the name and password of an etcd user or a digest identity, or a token of the cluster's login service. */
 
-import { button, byId, dialog, el, notice, put } from './dom.js';
+import { button, byId, dialog, el, notice, onSubmit, put } from './dom.js';
 import * as sso from './sso.js';
 
 /** For a page that shows more to those who have signed in. */
@@ -55,8 +55,7 @@ export function signIn(client, { changed, signingOut }, earlierFailure) {
         }, { id: 'sign-out' }),
         button('Cancel', close),
         submit)]);
-    form.addEventListener('submit', async (event) => {
-      event.preventDefault();
+    onSubmit(form, async () => {
       const bearer = token.value.trim().replace(/^Bearer\s+/i, '');
       const name = user.value.trim();
       try {
