@@ -189,7 +189,7 @@ export class Timeline {
         since(Date.parse(change.time)),
         change.kept && el('span', { class: 'badge', title: 'Older than the retained history; kept by a rule' }, 'kept version'),
         by?.identity && el('bdi', { title: by.session && `session ${by.session}` }, `by ${by.identity}`),
-        version !== undefined && el('span', { class: 'quiet' }, `version ${version}, ${size.toLocaleString('en')} bytes`),
+        version !== undefined && el('span', { class: 'quiet' }, `version ${version}`, size !== undefined && `, ${size.toLocaleString('en')} bytes`),
         el('span', { class: 'change-end' },
           el('code', { class: 'quiet' }, zxid),
           (kind !== 'acl' || !isBelow) && look,

@@ -189,7 +189,7 @@ class ConsoleWorkflowsIT extends ConsoleTestBase {
     browser.run(
         """
         const realFetch = window.fetch;
-        window.fetch = (target, options) => /\\/znodes.*consistency=session|\\/policies/.test(target)
+        window.fetch = (target, options) => /\\/znodes.*consistency=session|\\/policies|\\/cluster$/.test(target)
           ? realFetch(target, options)
           : Promise.resolve(new Response('{"code":"CONNECTIONLOSS","detail":"no majority","outcome":"not-applied"}',
             {status: 503}));\
