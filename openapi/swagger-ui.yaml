@@ -6034,11 +6034,33 @@ paths:
       tags:
       - diagnostics
       summary: Check the cluster and this member for problems
-      description: "Runs the checks of quorate doctor against this member, with the\
-        \ caller's permissions. Omits those of the advertised addresses, the client's\
-        \ clock and the containers. Some checks scan the tree, so do not use it as\
-        \ a probe. The texts may change between releases. Operators only."
+      description: "Runs the checks of quorate doctor, with the caller's permissions.\
+        \ The command adds those of the advertised addresses and the client's clock,\
+        \ and compares the members. Some checks scan the tree, so do not use it as\
+        \ a probe. The texts may change between releases. Operators only, unless partial\
+        \ is set."
       operationId: doctor
+      parameters:
+      - name: scope
+        in: query
+        description: member omits the checks of the cluster and its data. Defaults
+          to all.
+        schema:
+          type: string
+          enum:
+          - all
+          - member
+      - name: production
+        in: query
+        description: Adds the production checklist.
+        schema:
+          type: boolean
+      - name: partial
+        in: query
+        description: "Admits every caller that may read /cluster, and skips the checks\
+          \ that need an operator."
+        schema:
+          type: boolean
       responses:
         "200":
           description: "The results, also if there are problems."
@@ -6050,8 +6072,10 @@ paths:
                 one finding:
                   description: one finding
                   value:
+                    member: 1
                     findings:
-                    - finding: member 3 is unreachable from the other members
+                    - severity: major
+                      finding: member 3 is unreachable from the other members
                       remedy: "start it, or check its network and its disk"
                     warnings: []
                     skipped: []
@@ -7010,10 +7034,31 @@ components:
       required:
       - id
       - scheme
+    DoctorEncryption:
+      type: object
+      additionalProperties: true
+      description: The member's encryption at rest. Absent if its metrics were not
+        checked.
+      properties:
+        key:
+          type: integer
+          format: int64
+          description: The ID of the key for new files; 0 while the member decrypts.
+            Absent without a key file.
+        staleFiles:
+          type: integer
+          format: int64
+          description: The number of files that are not under that key.
     DoctorFinding:
       type: object
       additionalProperties: true
       properties:
+        severity:
+          type: string
+          enum:
+          - critical
+          - major
+          - minor
         finding:
           type: string
         remedy:
@@ -7022,9 +7067,13 @@ components:
       type: object
       additionalProperties: true
       properties:
+        member:
+          type: integer
+          format: int32
+          description: The ID of the member that has run the checks.
         findings:
           type: array
-          description: Problems that need action.
+          description: "Problems that need action, worst first."
           items:
             $ref: "#/components/schemas/DoctorFinding"
         warnings:
@@ -7037,6 +7086,8 @@ components:
           description: "Checks that could not run, with the reason."
           items:
             type: string
+        encryption:
+          $ref: "#/components/schemas/DoctorEncryption"
     EndedSession:
       type: object
       additionalProperties: true

@@ -32,7 +32,7 @@ VARIABLE_VALUES = re.compile(
     | \.(token|next|oldestMs|quorate-staleness-ms)$
     | \.(content-disposition|quorate-backup-bytes)$
     | /cluster.*\.(applied|committed|lag|term|formatLevel|version|heap\.\w+)$
-    | /diagnostics/doctor.*=>\ body\.findings  # prose, and an unfinalized upgrade is a finding
+    | /diagnostics/doctor.*=>\ body\.(findings|warnings)  # prose, and an unfinalized upgrade is a finding
     | /diagnostics/health.*\.details\.
     | /diagnostics/security.*Bytes$
     | /mirror/(purges|policies).*\.zxid$

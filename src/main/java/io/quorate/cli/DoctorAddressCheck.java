@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import io.quorate.config.LoopbackAddress;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -8,7 +9,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import tools.jackson.databind.JsonNode;
 
-/** The check of {@link Doctor} for an advertised client address at which nobody listens. */
+/** The check of {@code doctor} for an advertised client address at which nobody listens. */
 final class DoctorAddressCheck {
   private static final int CONNECT_TIMEOUT_MS = 2_000;
 
@@ -54,12 +55,12 @@ final class DoctorAddressCheck {
    */
   private static boolean isMeantForThisMachine(
       String address, String replication, boolean isLocal) {
-    if (!Doctor.isLoopback(address)) {
+    if (!LoopbackAddress.matches(address)) {
       return true;
     }
     return isLocal
         && (replication.isEmpty()
             ? !address.startsWith("localhost:")
-            : Doctor.isLoopback(replication));
+            : LoopbackAddress.matches(replication));
   }
 }

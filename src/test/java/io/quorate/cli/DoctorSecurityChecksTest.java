@@ -61,14 +61,14 @@ class DoctorSecurityChecksTest {
   }
 
   @Test
-  void differentRevocationsAndLargeAuditLogAreReported(@TempDir Path directory) throws IOException {
+  void differentRevocationsAreReported(@TempDir Path directory) throws IOException {
     var ca = new TestCertificateAuthority("authority");
     Path crl = directory.resolve("revoked.crl");
     assertThat(CrlSummary.of(Files.write(crl, ca.crl()))).isEqualTo(CrlSummary.NONE);
     Files.write(crl, ca.crl(ca.issue("CN=leaked", Duration.ofDays(1))));
     String facts =
         """
-        {"operators":["x509:CN=new"],"revoked":"%s","auditBytes":9437184,"freeBytes":0}
+        {"operators":["x509:CN=new"],"revoked":"%s"}
         """
             .formatted(CrlSummary.of(crl));
     String initial =
@@ -78,7 +78,6 @@ class DoctorSecurityChecksTest {
       CliTestBase.Result result = CliTestBase.runAt(current.url() + "," + stale.url(), "doctor");
       assertThat(result.out())
           .contains("[x509:CN=admin] on " + stale.url(), "different certificates (1 with");
-      assertThat(result.err()).contains("the audit log of " + current.url() + " takes 9 MB");
     }
   }
 }

@@ -137,8 +137,8 @@ class ExitStatusTest extends RecipeTestBase {
     try (var member =
         new MockMember(
             request ->
-                deniesSessions && request.startsWith("GET /sessions")
-                    ? MockResponse.of(403, "{\"code\":\"NOAUTH\"}")
+                deniesSessions && request.startsWith("GET /diagnostics/doctor")
+                    ? MockResponse.of(200, "{\"skipped\":[\"skipped the check of sessions\"]}")
                     : MockResponse.of(200, request.equals("GET /cluster") ? cluster : "{}"))) {
       return runAt(member.url(), "doctor");
     }

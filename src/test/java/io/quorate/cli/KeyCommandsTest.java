@@ -2,14 +2,17 @@ package io.quorate.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.cli.MockMember.MockResponse;
 import io.quorate.cli.client.CliJson;
 import io.quorate.protocol.http.WebServer;
+import io.quorate.security.auth.EtcdPasswords;
 import io.quorate.state.Command;
 import io.quorate.state.mvcc.KeyCommand;
 import io.quorate.state.mvcc.Txn;
+import io.quorate.state.mvcc.auth.AccountChange;
+import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
-import java.io.IOException;
+import io.quorate.state.tree.ZPath;
+import io.quorate.testing.EtcdAccounts;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -120,21 +123,17 @@ class KeyCommandsTest extends CliTestBase {
   }
 
   @Test
-  void doctorFindsAClusterWithoutAnyOperator() throws IOException {
-    try (var member =
-        new MockMember(
-            request ->
-                MockResponse.of(
-                    200,
-                    switch (request) {
-                      case "GET /keys/status" ->
-                          "{\"authEnabled\":true,\"operatorsConfigured\":false}";
-                      case "GET /cluster" ->
-                          "{\"members\":[{\"role\":\"leader\",\"health\":\"ok\"}]}";
-                      case "GET /policies" -> "{\"policies\":[{\"path\":\"/a\"}]}";
-                      default -> "{}";
-                    }))) {
-      assertThat(runAt(member.url(), "doctor").out()).contains("back up what root may not read");
+  void doctorFindsAClusterWithoutAnyOperator() {
+    try (WebServer dedicated = WebServer.start()) {
+      dedicated.member.submit(new Command.SetPolicy(ZPath.of("/a"), Acl.OPEN));
+      List.of(
+              new AccountChange.AddUser("root", EtcdPasswords.hash("password")),
+              new AccountChange.GrantRole("root", "root"),
+              new AccountChange.Enable(Bytes.utf8("secret")))
+          .forEach(change -> dedicated.member.submit(EtcdAccounts.command(change)));
+
+      assertThat(runAt("http://127.0.0.1:" + dedicated.port, "--user=admin:secret", "doctor").out())
+          .contains("back up what root may not read");
     }
   }
 
@@ -148,24 +147,6 @@ class KeyCommandsTest extends CliTestBase {
       assertThat(dedicated.http().get("/diagnostics/health").json().path("components").has("ping"))
           .isTrue();
       assertThat(runAt("http://127.0.0.1:" + dedicated.port, "doctor").err()).isEmpty();
-    }
-  }
-
-  @Test
-  void doctorReportsSkippedChecks() throws IOException {
-    try (var member =
-        new MockMember(
-            request ->
-                switch (request) {
-                  case "GET /diagnostics/metrics" ->
-                      MockResponse.of(200, "quorate_tls_certificate_days 3");
-                  case "GET /diagnostics/health" -> MockResponse.of(403, "{}");
-                  default -> MockResponse.of(404, "{}");
-                })) {
-      Result result = runAt(url() + "," + member.url(), "doctor");
-
-      assertThat(result.out()).contains("expires in 3 days");
-      assertThat(result.err()).contains("skipped the check of the health of " + member.url());
     }
   }
 }

@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
 /** Tests the monitoring, diagnostic and migration commands, and failover between servers. */
@@ -73,31 +72,6 @@ class OperatorCommandsTest extends CliTestBase {
   }
 
   @Test
-  void doctorReportsOpenRootUntilAPolicyRestrictsIt() throws IOException {
-    try (WebServer dedicated = WebServer.start()) {
-      String open = doctorWithPeer(dedicated, "{\"http\":\"node2:0\"}");
-
-      Result policy =
-          runAt(
-              "http://127.0.0.1:" + dedicated.port,
-              "policy",
-              "/",
-              "ip:127.0.0.1:all",
-              "world:anyone:r");
-      String restricted = doctorWithPeer(dedicated, "{\"http\":\"node2:0\"}");
-
-      assertThat(policy.status()).as(policy.err()).isZero();
-      assertThat(open).contains("! any client can create or delete znodes under /");
-      assertThat(restricted).doesNotContain("any client can");
-    }
-  }
-
-  @Test
-  void doctorDoesNotTakeAStoppedMemberForARemoteOne() throws IOException {
-    assertThat(doctorWithPeer(server, "{}")).doesNotContain("any client can");
-  }
-
-  @Test
   void clusterShowsAnAddressOfAnUnreachableMember() throws IOException {
     String cluster =
         """
@@ -112,66 +86,6 @@ class OperatorCommandsTest extends CliTestBase {
         var restarted = new MockMember(request -> MockResponse.of(200, cluster))) {
       assertThat(runAt(current.url(), "cluster").out()).contains("two:8080");
       assertThat(runAt(restarted.url(), "cluster").out()).contains("two:9641 (replication)");
-    }
-  }
-
-  /**
-   * Runs {@code doctor} through a proxy that adds a member with these addresses to the cluster. It
-   * does not connect to port 0.
-   */
-  private static String doctorWithPeer(WebServer leader, String addresses) throws IOException {
-    String cluster =
-        """
-        {"members":[
-          {"id":1,"role":"leader","health":"ok","addresses":{"http":"127.0.0.1:0"}},
-          {"id":2,"role":"observer","health":"ok","addresses":%s}]}
-        """
-            .formatted(addresses);
-    try (var proxy =
-        new MockMember(
-            request -> {
-              if (request.equals("GET /cluster")) {
-                return MockResponse.of(200, cluster);
-              }
-              var response = leader.http().get(request.split(" ")[1]);
-              return MockResponse.of(response.status(), response.text());
-            })) {
-      return runAt(proxy.url(), "doctor").out();
-    }
-  }
-
-  /**
-   * The health endpoint then returns 503, which on other endpoints means that the member has no
-   * quorum.
-   */
-  @Test
-  void doctorReportsUnhealthyComponent() throws IOException {
-    HttpServer unhealthy = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
-    byte[] health =
-        """
-        {"components":{
-          "quorum":{"status":"UP"},
-          "clock":{"status":"DOWN","details":{"differenceMs":14189,"action":"Set it."}}}}
-        """
-            .getBytes(StandardCharsets.UTF_8);
-    unhealthy.createContext(
-        "/actuator/health",
-        exchange -> {
-          exchange.sendResponseHeaders(503, health.length);
-          exchange.getResponseBody().write(health);
-          exchange.close();
-        });
-    unhealthy.start();
-    try {
-      String mockUrl = "http://127.0.0.1:" + unhealthy.getAddress().getPort();
-
-      Result result = runAt("http://127.0.0.1:" + server.port + "," + mockUrl, "doctor");
-
-      assertThat(result.out())
-          .contains("! " + mockUrl + ": clock is unhealthy (differenceMs 14189): Set it.")
-          .doesNotContain("majority");
-    } finally {
-      unhealthy.stop(0);
     }
   }
 
@@ -195,11 +109,8 @@ class OperatorCommandsTest extends CliTestBase {
   private static MockMember memberWithKey(long keyId) throws IOException {
     return new MockMember(
         request ->
-            MockMember.MockResponse.of(
-                200,
-                request.endsWith("/prometheus")
-                    ? "quorate_encryption_key " + keyId + "\n"
-                    : "{\"status\":\"UP\"}"));
+            MockResponse.of(
+                200, "{\"encryption\":{\"key\":%d,\"staleFiles\":0}}".formatted(keyId)));
   }
 
   @Test
@@ -265,34 +176,6 @@ class OperatorCommandsTest extends CliTestBase {
       assertThat(result.err()).contains("ZooKeeper servers are still running");
     } finally {
       member.stop(0);
-    }
-  }
-
-  @Test
-  void doctorCountsExpiredSessions() throws IOException {
-    assertThat(doctorWithEndedSessions("'expired':true").out())
-        .contains("20 sessions from client expired");
-    assertThat(doctorWithEndedSessions("'expired':false").out()).doesNotContain("sessions from");
-  }
-
-  @Test
-  void doctorSkipsSessionsIfTheMemberDoesNotReportExpiries() throws IOException {
-    assertThat(doctorWithEndedSessions("'reason':'nothing was heard'").err())
-        .contains("skipped the check of sessions");
-  }
-
-  private Result doctorWithEndedSessions(String field) throws IOException {
-    String session = "{'time':'2999-01-01T00:00:00Z','address':'client'," + field + "}";
-    String sessions = ("{'ended':" + Collections.nCopies(20, session) + "}").replace('\'', '"');
-    try (var proxy =
-        new MockMember(
-            request -> {
-              var response = server.http().get(request.split(" ")[1]);
-              return MockResponse.of(
-                  response.status(),
-                  request.startsWith("GET /sessions") ? sessions : response.text());
-            })) {
-      return runAt(proxy.url(), "doctor");
     }
   }
 }

@@ -5,10 +5,8 @@ import io.quorate.client.Quorate;
 import io.quorate.client.QuorateException;
 import io.quorate.client.RawResponse;
 import io.quorate.client.SendOption;
-import java.io.InputStream;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpHeaders;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -21,7 +19,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -39,8 +36,7 @@ public final class CliClient {
   private static final int MAX_QUOTED_BODY_CHARS = 200;
 
   private final ConnectionSettings settings;
-  private final Function<Request, RawResponse> transport;
-  private final boolean isInProcess;
+  private final Quorate quorate;
   private final Map<String, String> writeHeaders;
   private final Consumer<String> warnings;
   private final Map<URI, CliClient> serverClients = new ConcurrentHashMap<>();
@@ -61,42 +57,8 @@ public final class CliClient {
     this.warnings = warnings;
     this.settings = settings;
     // The owner is unused, and its default costs a DNS lookup.
-    Quorate quorate = connection().owner("cli").connectLater().uninterruptibly();
+    quorate = connection().owner("cli").connectLater().uninterruptibly();
     OPEN_CLIENTS.add(quorate);
-    this.transport =
-        request ->
-            quorate
-                .withTimeout(request.timeout)
-                .send(
-                    request.method, request.target, request.headers, request.body, request.options);
-    this.isInProcess = false;
-  }
-
-  /**
-   * Creates a client that opens no connection, and sends each request once and without headers.
-   *
-   * @param member the URL by which messages name the member
-   */
-  public CliClient(URI member, InProcessApi api) {
-    this.writeHeaders = Map.of();
-    this.warnings = warning -> {};
-    this.settings =
-        new ConnectionSettings(List.of(member), Map.of(), Optional.empty(), Optional.empty());
-    this.transport =
-        request -> toRawResponse(member, api.send(request.method, request.target, request.body));
-    this.isInProcess = true;
-  }
-
-  private static RawResponse toRawResponse(URI member, InProcessApi.Reply reply) {
-    return new RawResponse(
-        member,
-        reply.status(),
-        HttpHeaders.of(Map.of(), (name, value) -> true),
-        reply.body(),
-        InputStream.nullInputStream(),
-        reply.status() < 400
-            ? Optional.empty()
-            : Optional.of(QuorateException.of(reply.status(), reply.body())));
   }
 
   /** A request that can be sent several times. */
@@ -337,7 +299,16 @@ public final class CliClient {
     if (!request.method.equals("GET") && !List.of(request.options).contains(SendOption.READ_ONLY)) {
       request.headers(writeHeaders);
     }
-    var response = new Response(transport.apply(request));
+    var response =
+        new Response(
+            quorate
+                .withTimeout(request.timeout)
+                .send(
+                    request.method,
+                    request.target,
+                    request.headers,
+                    request.body,
+                    request.options));
     if (!request.target.startsWith("/identity")) { // its warning only signals a proxy to libraries
       response.raw.headers().allValues("Quorate-Warning").forEach(warnings);
     }
@@ -389,7 +360,7 @@ public final class CliClient {
 
   /** Returns a client with the same credentials that uses only {@code server}. */
   public CliClient forServer(URI server) {
-    return isInProcess ? this : serverClients.computeIfAbsent(server, this::newServerClient);
+    return serverClients.computeIfAbsent(server, this::newServerClient);
   }
 
   private CliClient newServerClient(URI server) {

@@ -355,6 +355,16 @@ public final class ZnodeTree {
     return true;
   }
 
+  /** Like {@link #forEach}, but decodes the paths of only the znodes that pass {@code filter}. */
+  public void forEachMatching(Predicate<Znode> filter, BiConsumer<ZPath, Znode> visitor) {
+    ZooVector.Cursor<byte[], Znode> cursor = nodes.cursor();
+    while (cursor.next()) {
+      if (filter.test(cursor.value())) {
+        visitor.accept(ZPath.ofKey(cursor.key()), cursor.value());
+      }
+    }
+  }
+
   /** Visits every znode, parents before their children. */
   public void forEach(BiConsumer<ZPath, Znode> visitor) {
     ZooVector.Cursor<byte[], Znode> cursor = nodes.cursor();

@@ -75,13 +75,21 @@ interface DiagnosticsApi {
       operationId = "doctor",
       summary = "Check the cluster and this member for problems",
       description =
-          "Runs the checks of quorate doctor against this member, with the caller's permissions."
-              + " Omits those of the advertised addresses, the client's clock and the containers."
+          "Runs the checks of quorate doctor, with the caller's permissions. The command adds those"
+              + " of the advertised addresses and the client's clock, and compares the members."
               + " Some checks scan the tree, so do not use it as a probe. The texts may change"
-              + " between releases. Operators only.")
-  @Api.Returns(
-      description = "The results, also if there are problems.",
-      json = DoctorChecks.Report.class)
+              + " between releases. Operators only, unless partial is set.")
+  @Api.Param(
+      name = "scope",
+      description = "member omits the checks of the cluster and its data. Defaults to all.",
+      oneOf = {"all", "member"})
+  @Api.Param(name = "production", description = "Adds the production checklist.", type = "boolean")
+  @Api.Param(
+      name = "partial",
+      description =
+          "Admits every caller that may read /cluster, and skips the checks that need an operator.",
+      type = "boolean")
+  @Api.Returns(description = "The results, also if there are problems.", json = DoctorReport.class)
   Response doctor(ApiRequest request);
 
   @Api.Sample(

@@ -5,12 +5,12 @@ import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.server.Coordinator;
 import io.quorate.server.cluster.OverloadSummary;
 import io.quorate.server.overload.OverloadCause;
 import io.quorate.state.tree.Bytes;
-import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Objects;
@@ -31,14 +31,17 @@ import org.springframework.stereotype.Controller;
 class DiagnosticsController implements DiagnosticsApi {
   private static final Duration MAX_DOCTOR_WAIT = Duration.ofSeconds(10);
 
-  private final DoctorLimiter doctorLimiter = new DoctorLimiter(MAX_DOCTOR_WAIT);
+  // Separate, so that other callers cannot keep an operator waiting.
+  private final DoctorLimiter operatorRuns = new DoctorLimiter(MAX_DOCTOR_WAIT);
+  private final DoctorLimiter otherRuns = new DoctorLimiter(MAX_DOCTOR_WAIT);
+
   private final OperatorAuthorizer operatorAuthorizer;
   private final ObjectProvider<HealthEndpoint> health;
   private final ObjectProvider<PrometheusScrapeEndpoint> metrics;
   private final SetupInspector inspector;
   private final Coordinator coordinator;
-  private final ObjectProvider<DoctorChecks> doctor;
-  private final SubrequestDispatcher dispatcher;
+  private final Doctor doctor;
+  private final DoctorAuthorizer doctorAuthorizer;
 
   DiagnosticsController(
       OperatorAuthorizer operatorAuthorizer,
@@ -46,10 +49,10 @@ class DiagnosticsController implements DiagnosticsApi {
       ObjectProvider<PrometheusScrapeEndpoint> metrics,
       SetupInspector inspector,
       Coordinator coordinator,
-      ObjectProvider<DoctorChecks> doctor,
-      SubrequestDispatcher dispatcher) {
+      Doctor doctor,
+      DoctorAuthorizer doctorAuthorizer) {
     this.doctor = doctor;
-    this.dispatcher = dispatcher;
+    this.doctorAuthorizer = doctorAuthorizer;
     this.inspector = inspector;
     this.coordinator = coordinator;
     this.operatorAuthorizer = operatorAuthorizer;
@@ -104,15 +107,18 @@ class DiagnosticsController implements DiagnosticsApi {
 
   @Override
   public Response doctor(ApiRequest request) {
-    operatorAuthorizer.requireForDiagnostics(request, "runs the checks of quorate doctor");
-    DoctorChecks checks = doctor.getIfAvailable();
-    if (checks == null) {
-      throw new Problem(404, "NONODE", "this server does not include the checks");
+    RequestTarget target = RequestTarget.of(request);
+    if (target.flag("partial")) {
+      doctorAuthorizer.requireForCluster(request);
+    } else {
+      operatorAuthorizer.requireForDiagnostics(request, "runs the checks of quorate doctor");
     }
-    URI member = URI.create(request.getServerUrl());
-    DoctorChecks.CallerApi api =
-        (method, target, json) -> dispatcher.dispatch(request, method, target, json);
-    return Response.of(200).json(doctorLimiter.run(() -> checks.run(member, api)));
+    Doctor.Scope scope =
+        target.choice("scope", "all").equals("all") ? Doctor.Scope.ALL : Doctor.Scope.MEMBER;
+    Findings.Checklist checklist =
+        target.flag("production") ? Findings.Checklist.PRODUCTION : Findings.Checklist.DEFAULT;
+    DoctorLimiter limiter = doctorAuthorizer.isOperator(request) ? operatorRuns : otherRuns;
+    return Response.of(200).json(limiter.run(() -> doctor.run(request, scope, checklist)));
   }
 
   private <T> T requireEndpoint(ApiRequest request, ObjectProvider<T> provider, String id) {

@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Admits one run of the {@link DoctorChecks} at a time. They scan the tree with SQL, and every open
- * console requests them, so concurrent runs would take all query slots. Thread-safe.
+ * Admits one run of the {@link Doctor} at a time. It scans the tree, and every open console
+ * requests it, so concurrent runs could take all CPUs. Thread-safe.
  */
 final class DoctorLimiter {
   private final Semaphore permit = new Semaphore(1, true);
@@ -22,7 +22,7 @@ final class DoctorLimiter {
   /**
    * @throws Problem 429 if earlier runs do not finish in time
    */
-  DoctorChecks.Report run(Supplier<DoctorChecks.Report> checks) {
+  DoctorReport run(Supplier<DoctorReport> checks) {
     try {
       if (!permit.tryAcquire(maxWait.toNanos(), TimeUnit.NANOSECONDS)) {
         throw Problems.throttled("this member is running the checks for another request");

@@ -1,6 +1,6 @@
 /**
  * The {@code /diagnostics} endpoints: health and metrics for operators, independent of the
- * actuator's port.
+ * actuator's port, and the checks of {@code quorate doctor}. Read {@code Doctor} first.
  */
 @NullMarked
 package io.quorate.protocol.http.diagnostics;

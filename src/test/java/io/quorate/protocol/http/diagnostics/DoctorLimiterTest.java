@@ -5,12 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.protocol.http.exchange.Problem;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class DoctorLimiterTest {
-  private static final DoctorChecks.Report REPORT =
-      new DoctorChecks.Report(List.of(), List.of(), List.of());
+  private static final DoctorReport REPORT = DoctorFixtures.reportOf(findings -> {});
 
   @Test
   void overlappingRunIsThrottledAndAFailedRunReleasesItsPermit() {

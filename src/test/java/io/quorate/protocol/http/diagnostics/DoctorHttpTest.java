@@ -1,0 +1,123 @@
+package io.quorate.protocol.http.diagnostics;
+
+import static io.quorate.protocol.http.diagnostics.DoctorFixtures.cluster;
+import static io.quorate.protocol.http.diagnostics.DoctorFixtures.findingsOf;
+import static io.quorate.protocol.http.diagnostics.DoctorFixtures.member;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.protocol.http.WebServer;
+import io.quorate.server.cluster.AdvertisedAddresses;
+import io.quorate.server.cluster.ClusterAdmin;
+import io.quorate.server.cluster.ClusterAdmin.Role;
+import io.quorate.state.Command;
+import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.ZPath;
+import io.quorate.testing.TestServer;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import tools.jackson.databind.JsonNode;
+
+/** Tests {@code GET /diagnostics/doctor} for other callers and states than the usual ones. */
+class DoctorHttpTest {
+  private static final String PARTIAL = "/diagnostics/doctor?partial=true";
+  private static final HealthIndicator BAD_CLOCK =
+      () ->
+          Health.down().withDetail("differenceMs", 14_189).withDetail("action", "Set it.").build();
+
+  @Test
+  void otherCallerGetsOnlyWhatItCanReadElsewhere() {
+    try (WebServer server = startWithBadClock("--quorate.operators=x509:CN=ops")) {
+      server.http().put("/znodes/public", "x".repeat(600_000));
+      server.http().as("team:pw").put("/znodes/private?acl=creator", "x".repeat(600_000));
+
+      String operator = server.http().as("admin:secret").get(PARTIAL).text();
+      JsonNode other = server.http().get(PARTIAL).json();
+
+      assertThat(server.http().get("/diagnostics/doctor").status()).isEqualTo(401);
+      assertThat(operator).contains("/public has", "/private has").doesNotContain("skipped the");
+      assertThat(other.path("findings").toString())
+          .contains("/public has", "clock is unhealthy (differenceMs 14189)", "Set it.");
+      assertThat(other.toString()).doesNotContain("/private");
+      assertThat(other.path("skipped").toString()).contains("sessions", "overload", "the setup of");
+    }
+  }
+
+  @Test
+  void hiddenActuatorIsNotRevealed() {
+    try (WebServer server =
+        startWithBadClock(
+            "--quorate.operators=x509:CN=ops",
+            "--management.endpoints.web.exposure.include=info")) {
+      assertThat(server.http().get(PARTIAL).text())
+          .contains("skipped the check of the health", "skipped the check of the metrics")
+          .doesNotContain("14189");
+      assertThat(server.http().as("admin:secret").get(PARTIAL).text()).contains("14189");
+    }
+  }
+
+  @Test
+  void openRootIsAFindingOnlyWhileOtherMachinesCanConnect() {
+    try (WebServer server = WebServer.start()) {
+      String local = server.http().get("/diagnostics/doctor").text();
+      server
+          .member
+          .server
+          .cluster()
+          .advertise(new AdvertisedAddresses("q1.example", "q1.example", List.of()));
+      String open = server.http().get("/diagnostics/doctor").text();
+      String ownChecks = server.http().get("/diagnostics/doctor?scope=member").text();
+      var readOnly = new Acl(List.of(new Acl.Entry(Acl.READ, "world", "anyone")));
+      server.member.submit(new Command.SetPolicy(ZPath.ROOT, readOnly));
+      String restricted = server.http().get("/diagnostics/doctor").text();
+
+      assertThat(open).contains("any client can create or delete znodes under /");
+      assertThat(local + ownChecks + restricted).doesNotContain("any client can");
+    }
+  }
+
+  @Test
+  void stoppedMemberIsOneFindingAndIsNotTakenForARemoteOne() {
+    var stopped =
+        new ClusterFacts.Member(
+            3,
+            Role.FOLLOWER,
+            ClusterAdmin.Health.UNREACHABLE,
+            90_000,
+            "",
+            "",
+            Optional.empty(),
+            Optional.empty());
+    ClusterFacts cluster =
+        cluster(
+            member(1, Role.LEADER, ClusterAdmin.Health.OK),
+            member(2, Role.FOLLOWER, ClusterAdmin.Health.OK),
+            stopped);
+
+    assertThat(findingsOf(findings -> MembershipChecks.run(cluster, findings)))
+        .containsExactly(
+            "member 3 is unreachable from the other members: start it, or check its network and its disk");
+    assertThat(cluster.isExposed()).isFalse();
+  }
+
+  @Test
+  void auditLogThatExceedsTheFreeSpaceIsAWarning() {
+    var security = new DiagnosticsApi.MemberSecurity(List.of(), "none", 9 << 20, 0);
+
+    DoctorReport report =
+        DoctorFixtures.reportOf(
+            findings ->
+                new SetupChecks(findings).checkAuditLog("q1", security, /* isLowOnDisk= */ false));
+
+    assertThat(report.warnings()).singleElement().asString().contains("audit log of q1 takes 9 MB");
+  }
+
+  private static WebServer startWithBadClock(String... options) {
+    return WebServer.start(
+        TestServer.start(WebServer.SETTINGS),
+        context -> context.registerBean("badclock", HealthIndicator.class, () -> BAD_CLOCK),
+        options);
+  }
+}
