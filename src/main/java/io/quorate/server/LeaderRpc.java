@@ -19,7 +19,9 @@ public enum LeaderRpc {
   /** Renews leases or returns their remaining TTL. */
   LEASES(6),
   /** Returns the overloaded members. */
-  OVERLOAD_SUMMARY(7);
+  OVERLOAD_SUMMARY(7),
+  /** Returns the time until sessions expire. */
+  SESSION_DEADLINES(8);
 
   /** Maps a request to its response. Must neither block nor throw. */
   interface Handler {

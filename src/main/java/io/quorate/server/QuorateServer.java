@@ -22,6 +22,7 @@ import io.quorate.server.limit.LiveHeapMonitor;
 import io.quorate.server.limit.ZnodeHistoryTrimmer;
 import io.quorate.server.monitoring.ServerMetrics;
 import io.quorate.server.overload.ClientMemoryBudget;
+import io.quorate.server.session.SessionDeadlines;
 import io.quorate.server.session.SessionService;
 import io.quorate.server.watch.WatchTable;
 import io.quorate.state.ClusterSettings;
@@ -227,6 +228,9 @@ public final class QuorateServer implements AutoCloseable {
     registerRpcHandler(
         LeaderRpc.OVERLOAD_SUMMARY,
         request -> OverloadSummary.encode(coordinator.clusterOverload(), suspendedTimeouts()));
+    registerRpcHandler(
+        LeaderRpc.SESSION_DEADLINES,
+        request -> SessionDeadlines.respond(request, sessions.tracker()));
     checkpointer.setDurableListener(replicator::checkpointDurable);
     options.divergence().ifPresent(this::markDiverged);
     addMemberTasks();

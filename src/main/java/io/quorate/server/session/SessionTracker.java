@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -59,6 +60,7 @@ public final class SessionTracker {
 
   private final Object lock = new Object();
   // Guarded by lock.
+  private final ExpiryQueue deadlines = new ExpiryQueue();
   private final ExpiryTracker<Session> expiry;
 
   /** Each session's latest heartbeat that is not yet reported. Guarded by {@code lock}. */
@@ -104,12 +106,7 @@ public final class SessionTracker {
     this.diagnostics = diagnostics;
     this.expiry =
         new ExpiryTracker<>(
-            coordinator,
-            clock,
-            lock,
-            new SessionPolicy(),
-            new ExpiryQueue(),
-            MAX_EXPIRIES_IN_FLIGHT);
+            coordinator, clock, lock, new SessionPolicy(), deadlines, MAX_EXPIRIES_IN_FLIGHT);
     // Safe initially: no client is attached yet, and attaching goes through the leader.
     this.lastAcknowledgedMs = clock.monotonicMs();
     this.lastPruneMs = lastAcknowledgedMs;
@@ -245,6 +242,13 @@ public final class SessionTracker {
   public int suspendedCount() {
     synchronized (lock) {
       return expiry.suspendedCount();
+    }
+  }
+
+  /** On the leader: returns the time until a session expires; empty if it is not tracked. */
+  OptionalLong remainingMs(long id) {
+    synchronized (lock) {
+      return deadlines.remainingMs(id, clock.monotonicMs());
     }
   }
 

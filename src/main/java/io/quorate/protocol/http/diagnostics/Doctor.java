@@ -19,6 +19,7 @@ import io.quorate.server.session.SessionService;
 import io.quorate.state.FormatLevel;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.KeyRange;
+import io.quorate.state.tree.ZPath;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.health.registry.HealthContributorRegistry;
 import org.springframework.stereotype.Component;
@@ -60,6 +61,7 @@ public final class Doctor {
   private final ObjectProvider<HealthContributorRegistry> health;
   private final ObjectProvider<MetricCheck> metricCheck;
   private final ObjectProvider<StandbyCheck> standbyCheck;
+  private final LockCheck lockCheck;
   private final LargestScopes largestScopes = new LargestScopes();
 
   Doctor(
@@ -83,6 +85,7 @@ public final class Doctor {
     this.health = health;
     this.metricCheck = metricCheck;
     this.standbyCheck = standbyCheck;
+    this.lockCheck = new LockCheck(coordinator);
   }
 
   DoctorReport run(ApiRequest request, Scope scope, Findings.Checklist checklist) {
@@ -141,6 +144,14 @@ public final class Doctor {
   private void checkData(ApiRequest request, ClusterFacts facts, Findings findings) {
     State state = await(coordinator.read(Consistency.LINEARIZABLE));
     var inspection = new Inspection(state, authorizer.readerOf(request));
+    ServiceCheck.run(inspection, ZPath.of(configuration.services().path()), findings);
+    QueueCheck.run(inspection, clock.wallMs(), findings);
+    findings.attempt(
+        "locks",
+        () -> {
+          operators.require(request, "sees the heartbeats of sessions");
+          lockCheck.run(inspection, clock.wallMs(), findings);
+        });
     if (facts.isExposed()) {
       AccessChecks.checkRoot(state, findings);
     }

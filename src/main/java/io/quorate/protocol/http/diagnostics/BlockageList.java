@@ -1,0 +1,63 @@
+package io.quorate.protocol.http.diagnostics;
+
+import io.quorate.state.tree.ZPath;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * The queues, locks or services at which clients are blocked. It reports the worst of those that
+ * the caller may see, and only counts the others. Not thread-safe.
+ */
+final class BlockageList {
+  private static final int MAX_LISTED = 10;
+
+  private record Blockage(long impact, Supplier<String> finding, String remedy) {}
+
+  private final Inspection inspection;
+  private final List<Blockage> visible = new ArrayList<>();
+  private int count;
+
+  BlockageList(Inspection inspection) {
+    this.inspection = inspection;
+  }
+
+  /**
+   * @param impact the sort key, such as the number of waiters; higher is worse
+   * @param finding called only if it is listed
+   */
+  void add(ZPath path, long impact, Supplier<String> finding, String remedy) {
+    count++;
+    if (inspection.maySee(path)) {
+      visible.add(new Blockage(impact, finding, remedy));
+    }
+  }
+
+  /**
+   * @param kind a plural, such as "full queues"
+   * @param listCommand the CLI command that shows them
+   */
+  void reportTo(Findings findings, String kind, String listCommand) {
+    visible.stream()
+        .sorted(Comparator.comparingLong(Blockage::impact).reversed())
+        .limit(MAX_LISTED)
+        .forEach(worst -> findings.report(Severity.CRITICAL, worst.finding.get(), worst.remedy));
+    int unlisted = count - Math.min(visible.size(), MAX_LISTED);
+    if (unlisted > 0) {
+      findings.report(
+          Severity.CRITICAL,
+          kind + " that are not listed: " + unlisted,
+          "run \"quorate %s\" as a user who may read them".formatted(listCommand));
+    }
+  }
+
+  /** Formats an age in the largest unit of which it has at least 2. */
+  static String formatAge(long ms) {
+    long seconds = Math.max(0, ms) / 1_000;
+    if (seconds < 120) {
+      return seconds + " s";
+    }
+    return seconds < 7_200 ? seconds / 60 + " min" : seconds / 3_600 + " h";
+  }
+}
