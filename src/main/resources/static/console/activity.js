@@ -5,6 +5,7 @@ import { quorate } from './commands.js';
 import { el, since } from './dom.js';
 import { every } from './every.js';
 import { size } from './files.js';
+import { redraw } from './redraw.js';
 import { nameOf } from './rules/requests.js';
 import { card, pathLink, refusal, table } from './table.js';
 
@@ -21,14 +22,14 @@ export function activityPage(client, page) {
   return every(LOOK_EVERY_MS, async () => {
     try {
       const { paths, clients, slow, largest } = await client.status('activity');
-      content.replaceChildren(
+      redraw(content, () => [
         el('div', { class: 'halves' },
           card('Top paths', null, busy(paths, pathLink, 'No znode reads or writes in the last few seconds.')),
           card('Top clients', null, busy(clients, (name) => el('bdi', {}, name), 'No znode requests in the last few seconds.'))),
         card('Slow requests', el('span', { class: 'quiet' }, 'latency above 100 ms'), slowTable(slow)),
-        card('Largest subtrees and key prefixes', el('span', { class: 'quiet' }, 'with kept versions'), largestTable(largest)));
+        card('Largest subtrees and key prefixes', el('span', { class: 'quiet' }, 'with kept versions'), largestTable(largest))]);
     } catch (failure) {
-      content.replaceChildren(refusal(failure));
+      redraw(content, () => refusal(failure));
     }
   });
 }

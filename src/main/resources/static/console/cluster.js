@@ -110,3 +110,13 @@ function isHere(url) {
   const plain = (host) => host.replace(/^(127\.0\.0\.1|\[::1\])(?=:|$)/, 'localhost');
   return plain(url.host) === plain(location.host);
 }
+
+/**
+ * @param {{addresses?: {http?: string}} | undefined} member
+ * @param {string} hash
+ * @return {string | null} the address of a page in that member's console; null if it is unknown, or this console
+ */
+export function consoleOf(member, hash) {
+  const url = consoleAt(member?.addresses?.http);
+  return url && !isHere(url) ? new URL(hash, url).href : null;
+}

@@ -22,6 +22,21 @@ export function denialText(client, action) {
 }
 
 /**
+ * Returns a list that fills itself with what the policy and the ACL at `path` grant to the caller.
+ *
+ * @param {import('./client.js').Client} client
+ * @param {string} path
+ * @return {HTMLElement}
+ */
+export function denialReasons(client, path) {
+  const list = el('ul', { class: 'because', id: 'denial-reasons' });
+  client.read(`policies?path=${encodeURIComponent(path)}`).then(
+    ({ document }) => list.append(...document.because.map((/** @type {string} */ reason) => el('li', {}, reason))),
+    () => {}); // the denial is complete without them
+  return list;
+}
+
+/**
  * @param {string} title
  * @param {string} reason
  * @param {...(Node | Node[] | false)} details

@@ -125,8 +125,7 @@ export function createChild(client, parent, given = '') {
   });
 }
 
-/** @param story what is deleted, where the path alone does not say it */
-export function deleteNode(client, node, story) {
+export function deleteNode(client, node) {
   const { path, etag, stat } = node;
   const hasChildren = stat.numChildren > 0;
   dialog('Delete znode', (form, close) => {
@@ -177,7 +176,6 @@ export function deleteNode(client, node, story) {
     sure.addEventListener('change', updateButton);
     put(form, [
       el('p', {}, el('bdi', { class: 'mono strong' }, withVisibleSpaces(path))),
-      story && el('p', { id: 'delete-story' }, story),
       summary,
       hasChildren && [listing, consent],
       line,

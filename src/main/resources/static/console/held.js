@@ -5,6 +5,8 @@ import { el, lasting, since } from './dom.js';
 import { every } from './every.js';
 import { isWithin } from './paths.js';
 import { releaseButton } from './recipe.js';
+import { redraw } from './redraw.js';
+import { sessionLink } from './session-roles.js';
 import { card, pathLink, refusal, table } from './table.js';
 
 const POLL_MS = 3_000;
@@ -29,10 +31,18 @@ export async function listReadable(client, kind) {
   const roots = client.access.readableRoots;
   const listed = [];
   for (const path of roots.filter((root) => !roots.some((other) => other !== root && isWithin(root, other)))) {
-    const { [kind]: below, ...own } = await client.status(`${kind}?path=${encodeURIComponent(path)}`);
+    const { [kind]: below, ...own } = (await client.read(`${kind}?path=${encodeURIComponent(path)}`)).document;
     listed.push(...(IS_IN_USE[kind](own) ? [{ ...own, path }] : []), ...below);
   }
   return listed;
+}
+
+/**
+ * @param {{ready: number, taken: number, delayed: number, settings: {maxItems: number}}} queue
+ * @return {boolean}
+ */
+export function isFull({ ready, taken, delayed, settings }) {
+  return ready + taken + delayed >= settings.maxItems;
 }
 
 export function locksPage(client, page) {
@@ -44,14 +54,9 @@ export function locksPage(client, page) {
   return every(POLL_MS, async () => {
     try {
       const [locks, groups, queues] = await Promise.all(['locks', 'groups', 'queues'].map((kind) => listReadable(client, kind)));
-      // Do not redraw while a button is pressed, or the click would be lost.
-      if (!content.matches(':has(button:active)')) {
-        const focused = content.contains(document.activeElement) && document.activeElement.id;
-        content.replaceChildren(locksCard(client, locks), electionsCard(groups), queuesCard(queues));
-        document.getElementById(focused)?.focus();
-      }
+      redraw(content, () => [locksCard(client, locks), electionsCard(groups), queuesCard(queues)]);
     } catch (failure) {
-      content.replaceChildren(refusal(failure));
+      redraw(content, () => refusal(failure));
     }
   });
 }
@@ -59,10 +64,11 @@ export function locksPage(client, page) {
 function locksCard(client, locks) {
   return card(`${locks.length.toLocaleString('en')} ${locks.length === 1 ? 'lock' : 'locks'}`, null, locks.length === 0
     ? el('p', { class: 'quiet pad' }, 'No locks are held or awaited.')
-    : table(['lock', 'holder', 'held for', 'waiters', ''], locks.flatMap(({ path, holders, waiting, mayRelease }) =>
+    : table(['lock', 'holder', 'mode', 'held for', 'waiters', ''], locks.flatMap(({ path, permits, holders, waiting, mayRelease }) =>
       (holders.length > 0 ? holders : [null]).map((holder, i) => [
         i === 0 && pathLink(path),
-        holder ? el('bdi', { class: 'strong', title: `session ${holder.session}` }, holder.owner || 'unnamed') : el('span', { class: 'quiet' }, 'free'),
+        holder ? sessionLink(client, holder.owner, holder.session) : el('span', { class: 'quiet' }, 'free'),
+        holder && (permits > 1 ? `1 of ${permits} permits` : holder.mode),
         holder && lasting(holder.sinceMs),
         i === 0 && waiting.length > 0 && waiterNames(waiting),
         holder && mayRelease && releaseButton(client, path, holder),
@@ -79,7 +85,7 @@ function electionsCard(groups) {
 }
 
 function waiterNames(waiting) {
-  const shown = waiting.slice(0, MAX_WAITER_NAMES).map(({ owner }) => owner || 'unnamed').join(', ');
+  const shown = waiting.slice(0, MAX_WAITER_NAMES).map(({ owner, mode = 'exclusive' }) => `${owner || 'unnamed'}${mode === 'exclusive' ? '' : ` (${mode})`}`).join(', ');
   return `${waiting.length.toLocaleString('en')}: ${shown}${waiting.length > MAX_WAITER_NAMES ? ', …' : ''}`;
 }
 
@@ -87,8 +93,9 @@ function queuesCard(queues) {
   const number = (value) => value.toLocaleString('en');
   return card(`${number(queues.length)} ${queues.length === 1 ? 'queue' : 'queues'}`, null, queues.length === 0
     ? el('p', { class: 'quiet pad' }, 'No queues.')
-    : table(['queue', { text: 'ready', number: true }, { text: 'taken', number: true }, { text: 'delayed', number: true }, 'oldest item', 'dead-letter queue'],
+    : table(['queue', { text: 'ready', number: true }, { text: 'taken', number: true }, { text: 'delayed', number: true }, 'oldest item', 'capacity', 'dead-letter queue'],
       queues.map(({ path, ready, taken, delayed, oldestMs, settings }) => [
         pathLink(path), number(ready), number(taken), number(delayed), oldestMs !== null && since(Date.now() - oldestMs),
+        [number(settings.maxItems), isFull({ ready, taken, delayed, settings }) && [' ', el('span', { class: 'badge failing' }, 'full')]],
         settings.dead && pathLink(settings.dead)])));
 }

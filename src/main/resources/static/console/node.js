@@ -3,7 +3,7 @@
 import { accessTable, editAccess } from './access.js';
 import { curl } from './client.js';
 import { quorate } from './commands.js';
-import { denialText, deniedPanel, isDenied } from './denied.js';
+import { denialReasons, denialText, deniedPanel, isDenied } from './denied.js';
 import { createChild, deleteNode } from './dialogs.js';
 import { button, copy, el, notice, since } from './dom.js';
 import { draftOf, dropDraft, hasDraft } from './drafts.js';
@@ -562,7 +562,7 @@ export class NodePane extends EventTarget {
     }
     if (isDenied(this.#failure)) {
       const roots = rootsBelow(this.#client, path);
-      return roots.length === 0 ? deniedPanel('Permission denied', denialText(this.#client, 'read this znode'))
+      return roots.length === 0 ? deniedPanel('Permission denied', denialText(this.#client, 'read this znode'), denialReasons(this.#client, path))
         : deniedPanel('Readable subtrees', denialText(this.#client, 'read this znode, but can read these below it'),
           el('ul', { class: 'paths' }, roots.map((root) => el('li', {}, pathLink(root)))));
     }

@@ -2,13 +2,14 @@
 
 import { linesOf } from './chart.js';
 import { isDenied } from './denied.js';
-import { el } from './dom.js';
+import { el, lasting } from './dom.js';
 import { every } from './every.js';
-import { listReadable } from './held.js';
+import { isFull, listReadable } from './held.js';
 import { LatestChanges, changesCard } from './overview/changes.js';
 import { DoctorSchedule, doctorCard } from './overview/doctor.js';
 import { emptyAt, firstStepCard } from './overview/first-step.js';
 import { readServices, servicesCard } from './overview/services.js';
+import { redraw } from './redraw.js';
 import { card, pathLink, refusal, table } from './table.js';
 
 const POLL_MS = 5_000;
@@ -19,34 +20,35 @@ export function overviewPage(client, page) {
   page.append(health, overload, firstStep, doctor, el('div', { class: 'overview-columns' }, services, latest, held), hour);
   const changes = new LatestChanges(client);
   /** What the headline summarizes. */
-  const status = { cluster: null, findings: 0, failingInstances: 0 };
+  const status = { cluster: null, findings: [], failingInstances: 0, fullQueues: 0 };
   let memberHealth = null;
   let isClosed = false;
   let closeFirstStep = () => {};
 
   const show = async (container, pending, draw) => {
     try {
-      container.replaceChildren(...[draw(await pending)].flat());
+      const content = draw(await pending);
+      redraw(container, () => content);
     } catch (failure) {
       // A member that is down or has no quorum fails every request. Only the health section reports that.
       const isReported = container !== health && client.access.clusterReadable && (failure.status === 0 || failure.status === 503);
-      container.replaceChildren(...(isReported || isDenied(failure) ? [] : [refusal(failure)]));
+      redraw(container, () => !isReported && !isDenied(failure) && refusal(failure));
     }
   };
   const updateStatus = (fields) => {
     Object.assign(status, fields);
     if (status.cluster) {
-      health.replaceChildren(healthOf(status));
+      redraw(health, () => healthOf(status));
     }
   };
   const readDoctor = () => client.status('diagnostics/doctor').catch((failure) => {
     if (failure.status !== 429) { // other runs say nothing about the last findings
-      updateStatus({ findings: 0 });
+      updateStatus({ findings: [] });
     }
     throw failure;
   });
   const doctorSchedule = new DoctorSchedule(async () => client.isOperator && show(doctor, readDoctor(), (report) => {
-    updateStatus({ findings: report.findings.length });
+    updateStatus({ findings: report.findings });
     return doctorCard(report, () => doctorSchedule.runSoon());
   }));
   const drawHealth = (cluster) => {
@@ -66,6 +68,11 @@ export function overviewPage(client, page) {
     updateStatus({ failingInstances: listed.reduce((sum, { failing }) => sum + failing, 0) });
     return servicesCard(listed);
   };
+  const drawHeld = ([locks, queues]) => {
+    // For an operator, they are among the findings.
+    updateStatus({ fullQueues: client.isOperator ? 0 : queues.filter(isFull).length });
+    return locksAndQueuesCard(locks, queues);
+  };
 
   show(firstStep, emptyAt(client), (zxid) => {
     if (zxid === null || isClosed) {
@@ -81,7 +88,7 @@ export function overviewPage(client, page) {
     client.isOperator && show(overload, client.status('diagnostics/overload'), overloadLine),
     client.isOperator && show(hour, client.status('activity'), ({ hour: spans }) => hourCard(spans)),
     show(services, readServices(client), drawServices),
-    show(held, Promise.all([listReadable(client, 'locks'), listReadable(client, 'queues')]), ([locks, queues]) => locksAndQueuesCard(locks, queues)),
+    show(held, Promise.all([listReadable(client, 'locks'), listReadable(client, 'queues')]), drawHeld),
     show(latest, changes.read(), changesCard),
   ]));
   return () => {
@@ -93,7 +100,7 @@ export function overviewPage(client, page) {
 }
 
 /** Renders the health summary: a status headline and its reasons. */
-function healthOf({ cluster: { members }, findings, failingInstances }) {
+function healthOf({ cluster: { members }, findings, failingInstances, fullQueues }) {
   const voters = members.filter(({ role }) => role !== 'observer');
   const quorum = Math.floor(voters.length / 2) + 1;
   const leader = members.find(({ role }) => role === 'leader');
@@ -101,8 +108,9 @@ function healthOf({ cluster: { members }, findings, failingInstances }) {
   const running = voters.filter(({ health }) => health !== 'unreachable').length;
   const tolerance = running - quorum;
   const lagging = members.filter(({ health, lag }) => health === 'ok' && lag > 1_000);
-  const problems = [[findings, 'problem'], [failingInstances, 'failing instance']]
+  const problems = [[findings.length, 'problem'], [fullQueues, 'full queue'], [failingInstances, 'failing instance']]
     .filter(([count]) => count > 0).map(([count, noun]) => `${count} ${noun}${count === 1 ? '' : 's'}`);
+  const areClientsBlocked = fullQueues > 0 || findings.some(({ severity }) => severity === 'critical');
   const [state, title] = !leader ? ['bad', 'No quorum: writes are unavailable']
     : unhealthy.length > 0 ? ['weak', tolerance > 0 ? 'Degraded: a member needs attention' : 'Degraded: one more failure stops writes']
       : problems.length > 0 ? ['weak', `Available, with ${problems.join(' and ')}`] : ['good', 'Healthy'];
@@ -113,7 +121,7 @@ function healthOf({ cluster: { members }, findings, failingInstances }) {
       : `${members.length} members; the cluster tolerates ${tolerance === 1 ? '1 failure' : `${tolerance} failures`}.`),
     leader && `Member ${leader.id} is the leader.`,
   ].filter(Boolean);
-  return el('section', { class: 'health', data: { state }, 'aria-label': 'Health' },
+  return el('section', { class: 'health', data: { state: areClientsBlocked ? 'bad' : state }, 'aria-label': 'Health' },
     el('h1', {}, el('span', { class: 'light', 'aria-hidden': 'true' }), title),
     el('p', {}, reasons.join(' ')), el('a', { href: '#cluster' }, 'Members'));
 }
@@ -155,11 +163,18 @@ function locksAndQueuesCard(locks, queues) {
   const held = locks.filter(({ holders }) => holders.length > 0);
   const waiting = locks.reduce((sum, lock) => sum + lock.waiting.length, 0);
   const items = queues.reduce((sum, { ready, taken }) => sum + ready + taken, 0);
+  const heldSince = ({ holders }) => Math.min(Date.now(), ...holders.map(({ sinceMs }) => sinceMs));
+  const worstLocks = locks.toSorted((a, b) => b.waiting.length - a.waiting.length || heldSince(a) - heldSince(b));
+  const worstQueues = queues.toSorted((a, b) => isFull(b) - isFull(a) || b.ready - a.ready);
   const rows = [
-    ...locks.toSorted((a, b) => b.waiting.length - a.waiting.length).slice(0, 5).map(({ path, holders, waiting: waiters }) => [
-      pathLink(path), holders.map(({ owner }) => owner || 'unnamed').join(', ') || 'free', waiters.length > 0 && `${waiters.length} waiting`]),
-    ...queues.toSorted((a, b) => b.ready - a.ready).slice(0, 5).map(({ path, ready, taken }) => [
-      pathLink(path), `${ready.toLocaleString('en')} ready`, taken > 0 && `${taken.toLocaleString('en')} taken`]),
+    ...worstLocks.slice(0, 5).map((lock) => [
+      pathLink(lock.path),
+      lock.holders.length === 0 ? 'free' : [lock.holders.map(({ owner }) => owner || 'unnamed').join(', '), ' for ', lasting(heldSince(lock))],
+      lock.waiting.length > 0 && `${lock.waiting.length} waiting`]),
+    ...worstQueues.slice(0, 5).map((queue) => [
+      pathLink(queue.path),
+      [`${queue.ready.toLocaleString('en')} ready`, queue.oldestMs !== null && [', oldest ', lasting(Date.now() - queue.oldestMs)]],
+      [isFull(queue) && el('span', { class: 'badge failing' }, 'full'), queue.taken > 0 && ` ${queue.taken.toLocaleString('en')} taken`]]),
   ];
   return card(`${held.length} held, ${waiting} waiting, ${items.toLocaleString('en')} queued`, el('a', { href: '#locks' }, 'Locks and queues'),
     rows.length === 0 ? el('p', { class: 'quiet pad' }, 'No active locks or queues.') : table(['', '', ''], rows, { class: 'grid plain' }));

@@ -1,8 +1,10 @@
 /** What a znode is used as: a lock with its queue, a group with its leader, a queue with its items. */
 
-import { deleteNode } from './dialogs.js';
 import { button, el, lasting, notice, since } from './dom.js';
 import { join, target, toHash } from './paths.js';
+import { redraw } from './redraw.js';
+import { confirmRelease } from './release.js';
+import { sessionLink } from './session-roles.js';
 import { table } from './table.js';
 
 const LOOK_AT = 30;
@@ -53,7 +55,7 @@ export class Recipe {
     if (shown !== this.#shown) {
       this.#shown = shown;
       this.element.hidden = !found;
-      this.element.replaceChildren(...(found ? this.#draw(found) : []));
+      redraw(this.element, () => found && this.#draw(found));
     }
     if (found) {
       // When clients were heard is no event.
@@ -77,7 +79,7 @@ export class Recipe {
   /** Those that operators may see; nothing for others. */
   async #sessions() {
     try {
-      return (await this.#client.status('sessions?limit=10000')).sessions;
+      return (await this.#client.read('sessions?limit=10000')).document.sessions;
     } catch {
       return [];
     }
@@ -152,7 +154,7 @@ export class Recipe {
       rows.map(([place, who, what]) => {
         const session = sessions.get(place.session);
         return [
-          el('bdi', { class: 'strong', title: `session ${place.session}` }, who || 'unnamed'),
+          sessionLink(this.#client, who, place.session),
           el('span', { class: /^(holder|leader)/.test(what) ? 'badge leads' : 'badge' }, what),
           lasting(place.sinceMs),
           isKnown && (session?.address ? el('bdi', {}, session.address) : el('span', { class: 'quiet' }, session ? `on member ${session.member}` : '')),
@@ -170,8 +172,7 @@ export function releaseButton(client, line, { place, owner }) {
   return button('Release', async () => {
     try {
       const { document } = await client.read(target(path, { view: 'node', reveal: 'false' }));
-      deleteNode(client, { ...document, etag: `0x${document.stat.mzxid.toString(16)}` },
-        `${owner || 'An unnamed client'} is removed from the lock or group ${line}. The client itself keeps running: only a fencing token check stops its writes.`);
+      confirmRelease(client, line, owner, document);
     } catch (failure) {
       notice(failure.status === 404 ? 'Already released' : failure.message, 'bad');
     }

@@ -1,34 +1,42 @@
 /** Open sessions with their ephemeral znodes, and why others ended. */
 
 import { curl } from './client.js';
+import { consoleOf, readCluster } from './cluster.js';
 import { asCommands, quorate } from './commands.js';
-import { button, dialog, el, notice, put, since, span } from './dom.js';
+import { button, dialog, el, notice, onSubmit, put, since, span } from './dom.js';
 import { every } from './every.js';
+import { listReadable } from './held.js';
+import { redraw } from './redraw.js';
+import { describeLoss, describeRole, rolesBySession } from './session-roles.js';
 import { card, pathLink, refusal, table } from './table.js';
 
 const LOOK_EVERY_MS = 5_000;
 const MOST = 200;
+const MAX_ROLES_IN_ROW = 3;
 
-export function sessionsPage(client, page) {
-  const filter = el('input', { id: 'session-filter', type: 'text', placeholder: 'Address or session ID', autocomplete: 'off', spellcheck: 'false', 'aria-label': 'Filter' });
+export function sessionsPage(client, page, given = '') {
+  const filter = el('input', { id: 'session-filter', type: 'text', value: given, placeholder: 'Owner, lock, address or ID',
+    autocomplete: 'off', spellcheck: 'false', 'aria-label': 'Filter' });
   const open = el('div', { id: 'open-sessions' });
   const ended = el('div', { id: 'ended-sessions' });
   let document = null;
+  let roles = new Map();
+  let members = [];
 
   const draw = () => {
     const wanted = filter.value.trim().toLowerCase();
-    const found = document.sessions.filter(({ id, address = '' }) => id.includes(wanted) || address.includes(wanted));
+    const rolesOf = ({ id }) => roles.get(id) ?? [];
+    const matches = (...texts) => texts.some((text) => text?.toLowerCase().includes(wanted));
+    const matchingRoles = (session) => rolesOf(session).filter(({ owner, path }) => matches(session.id, session.address, owner, path));
+    const found = document.sessions.filter((session) => matches(session.id, session.address) || matchingRoles(session).length > 0);
     found.sort((a, b) => b.ephemerals - a.ephemerals);
-    open.replaceChildren(card(`${document.total.toLocaleString('en')} open`, filter,
+    redraw(open, () => card(`${document.total.toLocaleString('en')} open`, filter,
       found.length === 0
         ? el('p', { class: 'quiet pad' }, wanted ? 'No sessions match the filter.' : 'No open sessions.')
-        : table(['session', 'client', 'last heartbeat', { text: 'timeout', number: true }, { text: 'ephemerals', number: true }, ''],
-          found.slice(0, MOST).map((session) => row(client, session, look))),
+        : table(['session', 'locks and groups', 'client', 'last heartbeat', { text: 'timeout', number: true }, { text: 'ephemerals', number: true }, ''],
+          found.slice(0, MOST).map((session) => row(client, session, matchingRoles(session), members, look))),
       found.length > MOST && el('p', { class: 'more' }, `Showing the ${MOST} of ${found.length} sessions with the most ephemeral znodes.`)));
-    if (wanted || filter === globalThis.document.activeElement) {
-      filter.focus();
-    }
-    ended.replaceChildren(card('Closed or expired', el('span', { class: 'quiet' }, 'since this member started'),
+    redraw(ended, () => card('Closed or expired', el('span', { class: 'quiet' }, 'since this member started'),
       document.ended.length === 0
         ? el('p', { class: 'quiet pad' }, 'None.')
         : table(['time', 'session', 'client', 'reason', 'deleted ephemerals'],
@@ -39,11 +47,11 @@ export function sessionsPage(client, page) {
   };
   const look = async () => {
     try {
-      document = await client.status('sessions?limit=10000');
+      [{ document }, roles, { members }] = await Promise.all([client.read('sessions?limit=10000'), readRoles(client), readCluster(client)]);
       draw();
     } catch (failure) {
-      open.replaceChildren(refusal(failure));
-      ended.replaceChildren();
+      redraw(open, () => refusal(failure));
+      redraw(ended, () => []);
     }
   };
   filter.addEventListener('input', () => document && draw());
@@ -53,54 +61,82 @@ export function sessionsPage(client, page) {
   return every(LOOK_EVERY_MS, look);
 }
 
-function row(client, session, again) {
+async function readRoles(client) {
+  return rolesBySession(...await Promise.all([listReadable(client, 'locks'), listReadable(client, 'groups')]));
+}
+
+function row(client, session, roles, members, again) {
   const shown = session.ephemerals === 0
     ? '0'
     : button(String(session.ephemerals), () => showEphemerals(client, session), { class: 'small', title: 'Show ephemeral znodes' });
   return [
     el('code', {}, session.id),
+    roles.length > 0 && el('div', { class: 'gone' }, roles.slice(0, MAX_ROLES_IN_ROW).map(describeRole),
+      roles.length > MAX_ROLES_IN_ROW && el('span', { class: 'quiet' }, `and ${roles.length - MAX_ROLES_IN_ROW} more`)),
     session.address
       ? [el('bdi', {}, session.address), el('span', { class: 'quiet' }, ` ${session.door}`)]
       : el('span', { class: 'quiet' }, `on member ${session.member}`),
-    session.heard ? since(Date.parse(session.heard)) : el('span', { class: 'quiet', title: 'This member has received no heartbeat from the client since it started.' }, 'unknown'),
+    lastHeartbeat(session, members),
     span(session.timeoutMs),
     shown,
     button('Close', () => endSession(client, session, again), { class: 'small danger' }),
   ];
 }
 
-async function showEphemerals(client, { id }) {
+/** A member knows only the heartbeats that it has received itself. */
+function lastHeartbeat({ id, heard, member, timeoutMs }, members) {
+  const isRecent = heard && Date.now() - Date.parse(heard) < timeoutMs / 2;
+  const href = !isRecent && consoleOf(members.find((each) => each.id === member), `#sessions?${id}`);
+  return href ? el('a', { class: 'session-link', href }, `see member ${member}`)
+    : heard ? since(Date.parse(heard)) : el('span', { class: 'quiet', title: 'This member has received no heartbeat from the client since it started.' }, 'unknown');
+}
+
+async function readEphemerals(client, id) {
   const sql = 'SELECT path FROM znodes WHERE owner = ? ORDER BY path LIMIT 200';
+  const { rows } = await client.ask({
+    headers: { 'Content-Type': 'application/json' },
+    // As text: an id may have more digits than a JavaScript number.
+    body: JSON.stringify({ sql, parameters: [BigInt(id).toString()] }),
+  });
+  return rows.map(([path]) => path);
+}
+
+async function showEphemerals(client, { id }) {
   try {
-    const { rows } = await client.ask({
-      headers: { 'Content-Type': 'application/json' },
-      // As text: an id may have more digits than a JavaScript number.
-      body: JSON.stringify({ sql, parameters: [BigInt(id).toString()] }),
-    });
+    const paths = await readEphemerals(client, id);
     dialog('Ephemeral znodes', (form, close) => put(form, [
       el('p', { class: 'quiet' }, 'Session ', el('code', {}, id)),
-      el('ul', { class: 'paths' }, rows.map(([path]) => el('li', { on: { click: close } }, pathLink(path)))),
+      el('ul', { class: 'paths' }, paths.map((path) => el('li', { on: { click: close } }, pathLink(path)))),
       el('div', { class: 'dialog-foot' }, button('Close', close, { class: 'primary' }))]));
   } catch (failure) {
     notice(failure.message, 'bad');
   }
 }
 
-function endSession(client, { id, ephemerals }, again) {
+/** Lists what closing a session releases and deletes now. */
+async function readLosses(client, id) {
+  const [roles, paths] = await Promise.all([readRoles(client).then((all) => all.get(id) ?? []), readEphemerals(client, id)]);
+  const lockNodes = new Set(roles.map(({ lockNode }) => lockNode));
+  return [...roles.map(describeLoss), ...paths.filter((path) => !lockNodes.has(path)).map((path) => el('li', {}, 'Deletes ', el('bdi', { class: 'mono' }, path)))];
+}
+
+async function endSession(client, { id, ephemerals }, again) {
+  // An overloaded member may reject the query, and must still close a session.
+  const losses = await readLosses(client, id).catch(() => []);
+  const unlisted = ephemerals - losses.length;
   dialog('Close session', (form, close) => {
     const line = el('p', { class: 'problem', role: 'alert', hidden: true });
     const resource = `sessions/${id}?force=true`;
     put(form, [
       el('p', {}, el('code', {}, id)),
-      el('p', {}, ephemerals === 0
-        ? 'The client must open a new session.'
-        : `The client must open a new session. Its locks are released, and ${ephemerals === 1 ? 'its ephemeral znode is' : `its ${ephemerals} ephemeral znodes are`} deleted.`),
+      el('p', {}, 'The client must open a new session.', losses.length > 0 && ' Closing this one:'),
+      losses.length > 0 && el('ul', { class: 'paths', id: 'session-losses' }, losses),
+      unlisted > 0 && el('p', {}, `It ${losses.length > 0 ? 'also ' : ''}deletes ${unlisted === 1 ? '1 ephemeral znode' : `${unlisted} ephemeral znodes`}, which releases any lock among them.`),
       line,
       asCommands(() => [quorate('sessions', id, '--close'), curl(client, 'DELETE', resource)]),
       el('div', { class: 'dialog-foot' }, button('Cancel', close, { autofocus: true }),
         el('button', { type: 'submit', class: 'danger', id: 'end-session' }, 'Close session'))]);
-    form.addEventListener('submit', async (event) => {
-      event.preventDefault();
+    onSubmit(form, async () => {
       try {
         await client.write('DELETE', resource);
         close();

@@ -3,11 +3,13 @@
 import { button, el, since } from '../dom.js';
 import { card } from '../table.js';
 
-/** @typedef {{findings: {finding: string, remedy: string}[], warnings: string[], skipped: string[]}} DoctorReport */
+/** @typedef {{findings: {severity: string, finding: string, remedy: string}[], warnings: string[], skipped: string[]}} DoctorReport */
 
-const MIN_PAUSE_MS = 60_000;
+/** A silent lock holder is a finding for only the last third of its session's timeout. */
+const MIN_PAUSE_MS = 4_000;
 /** Some of the checks scan the tree, so the pause after a run is at least this multiple of its duration. */
 const BACKOFF_FACTOR = 50;
+const MAX_SHOWN_WARNINGS = 5;
 
 /** Decides when the checks run. Runs never overlap. */
 export class DoctorSchedule {
@@ -48,8 +50,9 @@ export class DoctorSchedule {
 export function doctorCard({ findings, warnings, skipped }, checkAgain) {
   const title = findings.length > 0 ? 'Problems' : skipped.length > 0 ? 'No problems found, but some checks were skipped' : 'No problems found in the cluster';
   const rows = [
-    ...findings.map(({ finding, remedy }) => el('li', { class: 'finding' }, el('b', {}, finding), el('p', {}, `Remedy: ${remedy}`))),
-    ...warnings.map((text) => el('li', { class: 'warning' }, `Warning: ${text}`)),
+    ...findings.map(({ severity, finding, remedy }) => el('li', { class: 'finding', data: { severity } }, el('b', {}, finding), el('p', {}, `Remedy: ${remedy}`))),
+    ...warnings.slice(0, MAX_SHOWN_WARNINGS).map((text) => el('li', { class: 'warning quiet' }, `Warning: ${text}`)),
+    ...(warnings.length > MAX_SHOWN_WARNINGS ? [el('li', { class: 'quiet' }, `quorate doctor prints all ${warnings.length} warnings.`)] : []),
     ...skipped.map((text) => el('li', { class: 'skipped quiet' }, text)),
   ];
   return card(title,

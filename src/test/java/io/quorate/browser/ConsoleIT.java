@@ -172,8 +172,8 @@ class ConsoleIT {
         .contains("client", "last heartbeat");
 
     browser.click(".places button");
-    browser.await("document.querySelector('#delete-now')");
-    browser.click("#delete-now");
+    browser.await("document.querySelector('#confirm-release')");
+    browser.click("#confirm-release");
 
     browser.await("!document.querySelector('.places')?.textContent.includes('web-1')");
   }

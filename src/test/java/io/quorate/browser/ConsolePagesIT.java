@@ -108,8 +108,8 @@ class ConsolePagesIT extends ConsoleTestBase {
     captureAndCheckLayout("locks");
     browser.click("#locks [aria-label='Release cashier']");
     browser.await(
-        "document.querySelector('#delete-story')?.textContent.startsWith('cashier is removed')");
-    browser.click("#delete-now");
+        "document.querySelector('#release-effect')?.textContent.startsWith('cashier is removed')");
+    browser.click("#confirm-release");
     browser.await("!document.querySelector('#locks').textContent.includes('cashier')");
   }
 
