@@ -33,7 +33,7 @@ export class Timeline {
   #isReading = false;
   /** Whether a change has happened since the last read began. */
   #isOutdated = false;
-  /** The open diffs by the key of their line: `{element, etag}`, with the znode's ETag if one side is its current value. */
+  /** The open diffs by the key of their line: `{element, loads, etag}`, with the znode's ETag if one side is its current value. */
   #diffs = new Map();
   #choice = el('div', { class: 'segments', role: 'group', 'aria-label': 'History scope' });
   #moment = el('input', { type: 'datetime-local', step: '1', id: 'moment', 'aria-label': 'Point in time' });
@@ -165,7 +165,7 @@ export class Timeline {
   #line(change, isBelow) {
     const { zxid, kind, version, size, by, path = this.#path } = change;
     const key = `${isBelow} ${zxid} ${kind} ${path}`;
-    const diff = this.#diffs.get(key) ?? { element: el('div', {}) };
+    const diff = this.#diffs.get(key) ?? { element: el('div', {}), loads: 0 };
     if (diff.etag !== undefined && diff.etag !== (this.#node?.etag ?? null)) {
       this.#loadDiff(diff, change, path, isBelow);
     }
@@ -174,10 +174,11 @@ export class Timeline {
     const look = button(kind === 'deleted' ? 'Show value' : isBelow ? 'Diff' : 'Compare', async () => {
       const wasOpen = this.#diffs.delete(key);
       look.setAttribute('aria-expanded', String(!wasOpen));
-      diff.element.hidden = wasOpen;
-      if (!wasOpen) {
-        this.#diffs.set(key, diff);
+      if (wasOpen) {
+        diff.loads++;
         diff.element.replaceChildren();
+      } else {
+        this.#diffs.set(key, diff);
         await this.#loadDiff(diff, change, path, isBelow);
       }
     }, { class: 'small', 'aria-expanded': String(this.#diffs.has(key)) });
@@ -202,10 +203,10 @@ export class Timeline {
     // What the newest change wrote is what is there now.
     const isNewest = change.kind === 'changed' && change.zxid === this.#node?.etag;
     const showsCurrent = !isBelow && !isNewest && change.kind !== 'deleted';
-    const etag = showsCurrent ? this.#node?.etag ?? null : undefined;
-    diff.etag = etag;
+    diff.etag = showsCurrent ? this.#node?.etag ?? null : undefined;
+    const load = ++diff.loads;
     const compared = await this.#compared(change, path, showsCurrent);
-    if (etag === diff.etag) {
+    if (load === diff.loads) {
       redraw(diff.element, () => compared);
     }
   }

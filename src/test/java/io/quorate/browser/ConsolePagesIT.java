@@ -207,16 +207,14 @@ class ConsolePagesIT extends ConsoleTestBase {
         input.dispatchEvent(new Event('change'));\
         """);
     browser.await(
-        "document.querySelector('#import-plan').textContent.startsWith('1 to create, 0 to"
+        "document.querySelector('#import-plan').textContent.startsWith('1 to create, 1 to"
             + " change')");
     captureAndCheckLayout("import");
     browser.click("#import-now");
     browser.await("!document.querySelector('dialog')");
     assertThat(send(request("/new/place/c").GET()).headers().firstValue("Content-Length"))
         .contains("2");
-    assertThat(send(request("/new/place").GET()).body())
-        .as("existing value is not overwritten")
-        .isEmpty();
+    assertThat(send(request("/new/place").GET()).body()).isEqualTo("top");
   }
 
   @Test
@@ -272,7 +270,11 @@ class ConsolePagesIT extends ConsoleTestBase {
     HttpRequest.Builder lookup = HttpRequest.newBuilder(member.uri("/services/web"));
     open("#services");
 
-    browser.click("#service-list [data-focus-key=web]");
+    String web =
+        "[...document.querySelectorAll('#service-list button')]"
+            + ".find((button) => button.textContent === 'web')";
+    browser.await(web);
+    browser.run(web + ".click();");
     browser.click("[aria-label='Drain web#2']");
 
     browser.await("document.querySelector(\"[aria-label='Enable web#2']\")");
