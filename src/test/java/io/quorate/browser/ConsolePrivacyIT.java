@@ -50,7 +50,8 @@ class ConsolePrivacyIT extends ConsoleTestBase {
   }
 
   @Test
-  void newSecretRuleMasksTheValueAndItsOpenDiff() throws Exception {
+  void editedRuleMasksTheValueAndItsOpenDiff() throws Exception {
+    putRule("/turned", "{\"keepVersions\":1}");
     put("/turned/value", MARKER + "-old");
     put("/turned/value", MARKER + "-new");
     open("#/turned/value");
@@ -139,7 +140,11 @@ class ConsolePrivacyIT extends ConsoleTestBase {
   }
 
   private static void markSecret(String path) throws Exception {
-    var rule = HttpRequest.BodyPublishers.ofString("{\"secret\":true}");
+    putRule(path, "{\"secret\":true}");
+  }
+
+  private static void putRule(String path, String json) throws Exception {
+    var rule = HttpRequest.BodyPublishers.ofString(json);
     assertThat(send(post("/rules?path=" + path, "").PUT(rule)).statusCode()).isEqualTo(200);
   }
 
