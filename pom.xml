@@ -46,6 +46,7 @@
     <tink.version>1.24.0</tink.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <re2j.version>1.8</re2j.version>
+    <commons-io.version>2.22.0</commons-io.version>
     <picocli.version>4.7.7</picocli.version>
     <oauth2-oidc-sdk.version>11.39</oauth2-oidc-sdk.version>
     <vertx.version>5.2.3</vertx.version>
@@ -161,6 +162,12 @@
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
       <version>${picocli.version}</version>
+    </dependency>
+    <!-- Reads the byte order mark of a user's file. -->
+    <dependency>
+      <groupId>commons-io</groupId>
+      <artifactId>commons-io</artifactId>
+      <version>${commons-io.version}</version>
     </dependency>
     <!-- Encryption at rest. -->
     <dependency>

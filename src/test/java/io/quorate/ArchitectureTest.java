@@ -400,6 +400,7 @@ class ArchitectureTest {
     assertConfined("com.networknt..", "io.quorate.server.rules");
     assertConfined("com.google.re2j..", "io.quorate.server.rules");
     assertConfined("com.google.crypto.tink..", "io.quorate.storage.encryption..");
+    assertConfined("org.apache.commons.io..", "io.quorate.storage.files");
     assertConfined("picocli..", "io.quorate.cli..");
     // The Java client is also released as a separate artefact.
     assertConfined("io.quorate.client..", "io.quorate.client..", "io.quorate.cli..");

@@ -9,7 +9,6 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.storage.files.TextFile;
 import java.io.BufferedWriter;
 import java.io.IOException;
-import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -92,7 +91,7 @@ final class ConsulExport {
    */
   void convert(Path from, Path to) throws IOException {
     try (TextFile text = TextFile.open(from);
-        JsonParser parser = MAPPER.createParser(new TextFileReader(text));
+        JsonParser parser = MAPPER.createParser(text.reader());
         BufferedWriter out = Files.newBufferedWriter(to)) {
       parser.nextToken();
       while (parser.nextToken() != JsonToken.END_ARRAY) {
@@ -218,35 +217,5 @@ final class ConsulExport {
 
   private static CliException importError(String reason) {
     return CliException.failed(reason + "; nothing was written");
-  }
-
-  /** Adapts a {@link TextFile}, which detects the file's encoding, to a {@link Reader}. */
-  private static final class TextFileReader extends Reader {
-    private final TextFile text;
-    private String line = "";
-    private int position;
-
-    TextFileReader(TextFile text) {
-      this.text = text;
-    }
-
-    @Override
-    public int read(char[] buffer, int offset, int length) throws IOException {
-      if (position == line.length()) {
-        String next = text.next();
-        if (next == null) {
-          return -1;
-        }
-        line = next + '\n';
-        position = 0;
-      }
-      int count = Math.min(length, line.length() - position);
-      line.getChars(position, position + count, buffer, offset);
-      position += count;
-      return count;
-    }
-
-    @Override
-    public void close() {}
   }
 }

@@ -168,7 +168,7 @@ final class EncryptionCommands {
         } catch (DecryptionException e) {
           throw CliException.failed(name + " is truncated or corrupt: " + e.getMessage());
         } catch (IOException e) {
-          throw CliException.of(e);
+          throw CliException.failed(name + " cannot be decrypted: " + CliException.reason(e));
         }
       }
       return skippedLines ? CliException.EXIT_FAILED : Cli.EXIT_OK;

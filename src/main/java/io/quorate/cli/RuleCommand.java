@@ -5,6 +5,8 @@ import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.RemoteZnode;
+import io.quorate.storage.files.TextFile;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -442,7 +444,7 @@ final class RuleCommand extends CliCommand {
           CliJson.MAPPER
               .reader()
               .with(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-              .readTree(read(file));
+              .readTree(TextFile.read(new ByteArrayInputStream(read(file))));
       if (json == null || json.isMissingNode() || json.isNull()) {
         throw CliException.failed(file + " is empty; expected JSON");
       }
@@ -450,6 +452,8 @@ final class RuleCommand extends CliCommand {
     } catch (JacksonException e) {
       String line = e.getLocation() == null ? "" : ":" + e.getLocation().getLineNr();
       throw CliException.failed(file + line + ": not valid JSON: " + CliJson.reason(e));
+    } catch (IOException e) {
+      throw CliException.failed(file + " cannot be read: " + CliException.reason(e));
     }
   }
 

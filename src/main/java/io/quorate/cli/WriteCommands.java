@@ -232,11 +232,10 @@ final class WriteCommands {
       return Cli.EXIT_OK;
     }
 
-    /** Reads standard input and converts it to UTF-8 from whichever encoding the editor used. */
+    /** Reads standard input as a {@link TextFile}, and returns it in UTF-8. */
     private static byte[] readStdinAsUtf8() {
       try {
-        return String.join("\n", new TextFile(System.in).remainingLines())
-            .getBytes(StandardCharsets.UTF_8);
+        return TextFile.read(System.in).getBytes(StandardCharsets.UTF_8);
       } catch (IOException e) {
         throw CliException.failed("standard input cannot be read: " + CliException.reason(e));
       }

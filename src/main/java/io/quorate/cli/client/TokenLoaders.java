@@ -2,9 +2,10 @@ package io.quorate.cli.client;
 
 import io.quorate.cli.client.TokenSource.Token;
 import io.quorate.cli.process.ChildProcesses;
+import io.quorate.storage.files.TextFile;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -94,8 +95,16 @@ final class TokenLoaders {
   }
 
   private static String parse(String source, byte[] content) {
-    String token = new String(content, StandardCharsets.UTF_8).replace("\ufeff", "").strip();
-    if (content.length > MAX_TOKEN_BYTES || !token.matches("[!-~]+")) {
+    String token;
+    try {
+      token =
+          content.length > MAX_TOKEN_BYTES
+              ? ""
+              : TextFile.read(new ByteArrayInputStream(content)).strip();
+    } catch (IOException e) {
+      throw CliException.failed(source + " cannot be read: " + CliException.reason(e));
+    }
+    if (!token.matches("[!-~]+")) {
       throw CliException.failed(
           source + " must be one token of at most 64 KB, without spaces or other text");
     }

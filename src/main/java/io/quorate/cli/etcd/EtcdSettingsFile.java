@@ -5,7 +5,6 @@ import io.quorate.storage.files.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.List;
 import java.util.regex.Pattern;
 
 /**
@@ -31,15 +30,9 @@ public record EtcdSettingsFile(String name, String text) {
     if (bytes.length > MAX_BYTES) {
       throw new IOException("larger than 1 MB, so it is not a configuration file");
     }
-    List<String> lines;
-    try (var file = new TextFile(new ByteArrayInputStream(bytes))) {
-      // Text that is pasted from a web page has no-break and zero-width spaces.
-      lines =
-          file.remainingLines().stream()
-              .map(line -> line.replaceAll("\\p{Zs}", " ").replaceAll("\\p{Cf}", ""))
-              .toList();
-    }
-    return new EtcdSettingsFile(name, String.join("\n", lines));
+    String text = TextFile.read(new ByteArrayInputStream(bytes));
+    // Text that is pasted from a web page has no-break and zero-width spaces.
+    return new EtcdSettingsFile(name, text.replaceAll("\\p{Zs}", " ").replaceAll("\\p{Cf}", ""));
   }
 
   String baseName() {

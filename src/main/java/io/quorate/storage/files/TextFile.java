@@ -3,67 +3,42 @@ package io.quorate.storage.files;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
+import java.io.InputStreamReader;
+import java.io.LineNumberReader;
+import java.io.Reader;
 import java.nio.charset.Charset;
+import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import org.apache.commons.io.ByteOrderMark;
+import org.apache.commons.io.input.BOMInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the lines of a text file as any editor may have saved it: UTF-8 or UTF-16, with or without
- * a byte order mark, and with LF, CRLF or CR line endings. A line in another encoding is rejected
- * with its line number, because guessing could silently alter names and passwords.
+ * Reads a text file that a user has saved: UTF-8, or UTF-16 with a byte order mark (BOM), with LF,
+ * CRLF or CR line endings. Other bytes are rejected with their line number, because guessing could
+ * silently alter names and passwords. The caller adds the file's name to the error.
  *
  * <p>Buffers one line at a time, regardless of the file's size. Not thread-safe.
  */
 public final class TextFile implements Closeable {
-  private static final int BYTE_ORDER_MARK = 0xfeff;
-
-  private final InputStream in;
-  private final byte[] buffer = new byte[1 << 16];
-  private int position;
-  private int end;
-
-  private final Charset charset;
-  private byte[] line = new byte[256];
-  private int lineNumber;
+  private final LineNumberReader lines;
 
   /**
    * @param in closed by {@link #close}
    */
   public TextFile(InputStream in) throws IOException {
-    this.in = in;
-    while (end < 4) {
-      int read = in.read(buffer, end, buffer.length - end);
-      if (read < 0) {
-        break;
-      }
-      end += read;
-    }
-    charset = detectCharset();
-    int bomBytes = charset.equals(StandardCharsets.UTF_8) ? 3 : 2;
-    if (end >= bomBytes
-        && new String(buffer, 0, bomBytes, charset).codePointAt(0) == BYTE_ORDER_MARK) {
-      position = bomBytes;
-    }
-  }
-
-  /**
-   * Detects the encoding from the first 2 bytes, assuming an ASCII character or a byte order mark.
-   */
-  private Charset detectCharset() {
-    int first = end < 2 ? 0x2020 : (buffer[0] & 0xff) << 8 | buffer[1] & 0xff;
-    if (first == BYTE_ORDER_MARK || first > 0 && first < 0x100) {
-      return StandardCharsets.UTF_16BE;
-    }
-    return first == 0xfffe || first > 0 && (first & 0xff) == 0
-        ? StandardCharsets.UTF_16LE
-        : StandardCharsets.UTF_8;
+    BOMInputStream content =
+        BOMInputStream.builder()
+            .setInputStream(in)
+            .setByteOrderMarks(ByteOrderMark.UTF_8, ByteOrderMark.UTF_16LE, ByteOrderMark.UTF_16BE)
+            .get();
+    Charset charset =
+        content.hasBOM() ? Charset.forName(content.getBOMCharsetName()) : StandardCharsets.UTF_8;
+    lines = new LineNumberReader(new ValidatingReader(content, charset));
   }
 
   public static TextFile open(Path file) throws IOException {
@@ -83,13 +58,17 @@ public final class TextFile implements Closeable {
     }
   }
 
-  /** Reads all remaining lines. Intended for small inputs. */
-  public List<String> remainingLines() throws IOException {
-    var lines = new ArrayList<String>();
+  /** Reads a small input, and joins its lines with LF. Does not close {@code in}. */
+  public static String read(InputStream in) throws IOException {
+    return String.join("\n", new TextFile(in).remainingLines());
+  }
+
+  private List<String> remainingLines() throws IOException {
+    var remaining = new ArrayList<String>();
     for (String line = next(); line != null; line = next()) {
-      lines.add(line);
+      remaining.add(line);
     }
-    return lines;
+    return remaining;
   }
 
   /**
@@ -98,87 +77,68 @@ public final class TextFile implements Closeable {
    * @throws IOException with the line number, if the line is not valid text
    */
   public @Nullable String next() throws IOException {
-    int length = 0;
-    lineNumber++;
-    int unit = readCodeUnit();
-    if (unit < 0) {
-      lineNumber--;
-      return null;
-    }
-    boolean isUtf16 = !charset.equals(StandardCharsets.UTF_8);
-    for (; unit >= 0 && unit != '\n' && unit != '\r'; unit = readCodeUnit()) {
-      if (unit == 0) {
-        throw invalidEncoding();
-      }
-      if (length + 2 > line.length) {
-        line = Arrays.copyOf(line, 2 * line.length);
-      }
-      if (isUtf16) {
-        line[length++] = (byte) (unit >> 8);
-      }
-      line[length++] = (byte) unit;
-    }
-    if (unit == '\r') {
-      int following = readCodeUnit();
-      if (following >= 0 && following != '\n') {
-        position -= isUtf16 ? 2 : 1;
-      }
-    }
-    try {
-      return (isUtf16 ? StandardCharsets.UTF_16BE : charset)
-          .newDecoder()
-          .decode(ByteBuffer.wrap(line, 0, length))
-          .toString();
-    } catch (CharacterCodingException e) {
-      throw invalidEncoding();
-    }
-  }
-
-  private IOException invalidEncoding() {
-    return new IOException(
-        "line " + lineNumber + " is not valid UTF-8 text; save the file as UTF-8");
+    return lines.readLine();
   }
 
   /** Returns the 1-based number of the line that {@link #next} returned last. */
   public int lineNumber() {
-    return lineNumber;
+    return lines.getLineNumber();
   }
 
-  /** Returns the next code unit (1 byte in UTF-8, 2 in UTF-16), or -1 at the end of the input. */
-  private int readCodeUnit() throws IOException {
-    if (charset.equals(StandardCharsets.UTF_8)) {
-      return position < end || fill(1) ? buffer[position++] & 0xff : -1;
-    }
-    if (position + 1 >= end && !fill(2)) {
-      if (position < end) {
-        throw invalidEncoding(); // truncated UTF-16 code unit
-      }
-      return -1;
-    }
-    int first = buffer[position++] & 0xff;
-    int second = buffer[position++] & 0xff;
-    return charset.equals(StandardCharsets.UTF_16BE) ? first << 8 | second : second << 8 | first;
-  }
-
-  /**
-   * Refills the buffer, keeping unread bytes. Returns whether {@code needed} bytes are available.
-   */
-  private boolean fill(int needed) throws IOException {
-    System.arraycopy(buffer, position, buffer, 0, end - position);
-    end -= position;
-    position = 0;
-    while (end < needed) {
-      int read = in.read(buffer, end, buffer.length - end);
-      if (read < 0) {
-        return false;
-      }
-      end += read;
-    }
-    return true;
+  /** Returns the remaining text, for a parser. */
+  public Reader reader() {
+    return lines;
   }
 
   @Override
   public void close() throws IOException {
-    in.close();
+    lines.close();
+  }
+
+  /**
+   * Returns the text before the first NUL or malformed byte, and then fails. A strict decoder would
+   * accept NUL, and would fail while reading ahead, when the line number is not yet known.
+   */
+  private final class ValidatingReader extends Reader {
+    private final Reader decoded;
+    private final Charset charset;
+    private boolean isAtInvalidByte;
+
+    ValidatingReader(InputStream in, Charset charset) {
+      this.decoded =
+          new InputStreamReader(
+              in,
+              charset.newDecoder().onMalformedInput(CodingErrorAction.REPLACE).replaceWith("\0"));
+      this.charset = charset;
+    }
+
+    @Override
+    public int read(char[] buffer, int offset, int length) throws IOException {
+      if (isAtInvalidByte) {
+        throw invalidText();
+      }
+      int count = decoded.read(buffer, offset, length);
+      for (int i = 0; i < count; i++) {
+        if (buffer[offset + i] == 0) {
+          isAtInvalidByte = true;
+          if (i == 0) {
+            throw invalidText();
+          }
+          return i;
+        }
+      }
+      return count;
+    }
+
+    private IOException invalidText() {
+      return new IOException(
+          "line %s is not valid %s text; save the file as UTF-8"
+              .formatted(lineNumber() + 1, charset));
+    }
+
+    @Override
+    public void close() throws IOException {
+      decoded.close();
+    }
   }
 }

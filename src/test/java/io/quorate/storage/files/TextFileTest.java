@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.Writer;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class TextFileTest {
+  private static final String BOM = "\ufeff";
   private static final String TEXT = "user=jörg:pa\\ss\n\nlast=€ 🐟";
   private static final List<String> LINES = List.of("user=jörg:pa\\ss", "", "last=€ 🐟");
 
@@ -27,7 +29,7 @@ class TextFileTest {
   void readsSameLinesForAnyEncodingBomAndLineEnding() throws IOException {
     for (Charset charset :
         List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
-      for (String bom : List.of("", "\ufeff")) {
+      for (String bom : charset.equals(StandardCharsets.UTF_8) ? List.of("", BOM) : List.of(BOM)) {
         for (String lineEnding : List.of("\n", "\r\n", "\r")) {
           String text = bom + TEXT.replace("\n", lineEnding);
 
@@ -54,13 +56,31 @@ class TextFileTest {
   void invalidEncodingErrorNamesLineNumber() {
     byte[] latin = "anna:pw\njörg:pw\n".getBytes(StandardCharsets.ISO_8859_1);
     byte[] binary = {'a', '\n', 'b', '\n', 'c', 0, 'd'};
-    byte[] truncatedUtf16 = {'a', 0, '\n', 0, 'b'};
+    byte[] truncatedUtf16 = {-1, -2, 'a', 0, '\n', 0, 'b'};
 
     assertThatThrownBy(() -> lines(latin)).hasMessageStartingWith("line 2 is not valid UTF-8 text");
     assertThatThrownBy(() -> lines(binary))
         .hasMessageStartingWith("line 3 is not valid UTF-8 text");
     assertThatThrownBy(() -> lines(truncatedUtf16))
-        .hasMessageStartingWith("line 2 is not valid UTF-8 text");
+        .hasMessageStartingWith("line 2 is not valid UTF-16LE text");
+  }
+
+  @Test
+  void utf16WithoutBomIsRejected() {
+    for (Charset charset : List.of(StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
+      assertThatThrownBy(() -> lines(TEXT.getBytes(charset)))
+          .hasMessage("line 1 is not valid UTF-8 text; save the file as UTF-8");
+    }
+  }
+
+  @Test
+  void readerReportsInvalidLineBeyondItsBuffer() throws IOException {
+    byte[] latin = ("line\r\n".repeat(5_000) + "jörg").getBytes(StandardCharsets.ISO_8859_1);
+
+    try (var text = new TextFile(new ByteArrayInputStream(latin))) {
+      assertThatThrownBy(() -> text.reader().transferTo(Writer.nullWriter()))
+          .hasMessageStartingWith("line 5001 is not valid UTF-8 text");
+    }
   }
 
   @Test
