@@ -13,6 +13,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import javax.security.auth.Subject;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.CallbackHandler;
@@ -44,6 +47,9 @@ import org.slf4j.LoggerFactory;
 public final class SaslAuthenticator {
   private static final Logger LOG = LoggerFactory.getLogger(SaslAuthenticator.class);
 
+  private static final Pattern PADDING_OR_QUOTE =
+      Pattern.compile("^[\\s\\p{Z}\\p{Cf}\"']|[\\s\\p{Z}\\p{Cf}\"']$");
+
   /** The DIGEST-MD5 service name, which all clients send regardless of the server's name. */
   private static final String SERVICE = "zookeeper";
 
@@ -60,6 +66,7 @@ public final class SaslAuthenticator {
 
   private final Optional<Path> users;
   private final Optional<Service> service;
+  private final AtomicReference<Set<String>> reportedUsers = new AtomicReference<>(Set.of());
 
   /**
    * This member's Kerberos service credentials.
@@ -107,24 +114,44 @@ public final class SaslAuthenticator {
    */
   public static SaslAuthenticator open(Optional<Path> users, Optional<Kerberos> kerberos)
       throws IOException {
+    var authenticator =
+        new SaslAuthenticator(
+            users,
+            kerberos.isPresent()
+                ? Optional.of(new Service(kerberos.get(), logIn(kerberos.get())))
+                : Optional.empty());
     if (users.isPresent()) {
-      passwords(users.get()).forEach((name, password) -> warnIfPadded(name, password, users.get()));
+      authenticator.readUsers(users.get());
     }
-    return new SaslAuthenticator(
-        users,
-        kerberos.isPresent()
-            ? Optional.of(new Service(kerberos.get(), logIn(kerberos.get())))
-            : Optional.empty());
+    return authenticator;
   }
 
-  private static void warnIfPadded(String name, String password, Path file) {
-    if (!name.strip().equals(name) || !password.strip().equals(password)) {
-      LOG.warn(
-          "SASL user name or password has leading or trailing whitespace, which is treated as part"
-              + " of it: user={}, file={}",
-          name.strip(),
-          file);
+  /**
+   * Reads the passwords, and logs each user that has become suspect since the last read. Such a
+   * line is neither trimmed nor rejected, because a client may use exactly that password.
+   */
+  private Map<String, String> readUsers(Path file) throws IOException {
+    Map<String, String> passwords = passwords(file);
+    Set<String> suspects =
+        passwords.entrySet().stream()
+            .filter(user -> isPaddedOrQuoted(user.getKey()) || isPaddedOrQuoted(user.getValue()))
+            .map(Map.Entry::getKey)
+            .collect(Collectors.toSet());
+    Set<String> reported = reportedUsers.getAndSet(suspects);
+    for (String name : suspects) {
+      if (!reported.contains(name)) {
+        LOG.warn(
+            "SASL user name or password begins or ends with whitespace or a quote, which is part of"
+                + " it: user={}, file={}; remove it unless the client sends it too",
+            name.strip(),
+            file);
+      }
     }
+    return passwords;
+  }
+
+  private static boolean isPaddedOrQuoted(String text) {
+    return PADDING_OR_QUOTE.matcher(text).find();
   }
 
   /** Starts a SASL exchange with a client. */
@@ -173,7 +200,7 @@ public final class SaslAuthenticator {
               SERVICE,
               DIGEST_HOST,
               null,
-              new ServerCallbackHandler(passwords(users.get()), Set.of())));
+              new ServerCallbackHandler(readUsers(users.get()), Set.of())));
     } catch (IOException e) {
       throw new SaslException(e.getMessage(), e);
     }

@@ -3,6 +3,9 @@ package io.quorate.security.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.quorate.state.tree.Identity;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
@@ -26,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 class SaslAuthenticatorTest {
   @TempDir Path directory;
@@ -77,6 +81,32 @@ class SaslAuthenticatorTest {
       assertThatThrownBy(() -> authenticate(users, name, "secret"))
           .isInstanceOf(SaslException.class);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"hunter2 ", " hunter2", "hunter2\u00a0", "\"hunter2\"", "'hunter2'"})
+  void paddedOrQuotedPasswordAddedLaterIsLoggedOnceAndStaysLiteral(String password)
+      throws Exception {
+    Path users = writeUsersFile("alice:secret\n", StandardCharsets.UTF_8);
+    SaslAuthenticator authenticator = SaslAuthenticator.open(Optional.of(users), Optional.empty());
+    var logger = (Logger) LoggerFactory.getLogger(SaslAuthenticator.class);
+    var log = new ListAppender<ILoggingEvent>();
+    log.start();
+    logger.addAppender(log);
+    try {
+      writeUsersFile("alice:secret\nbob:" + password + "\n", StandardCharsets.UTF_8);
+
+      authenticator.newLogin().evaluate(new byte[0]);
+      authenticator.newLogin().evaluate(new byte[0]);
+    } finally {
+      logger.detachAppender(log);
+    }
+
+    assertThat(log.list).hasSize(1);
+    assertThat(log.list.getFirst().getFormattedMessage())
+        .contains("user=bob", users.toString())
+        .doesNotContain("hunter2");
+    assertThat(authenticate(users, "bob", password)).isPresent();
   }
 
   @Test
