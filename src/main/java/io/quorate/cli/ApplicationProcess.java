@@ -1,7 +1,6 @@
 package io.quorate.cli;
 
 import io.quorate.cli.client.CliException;
-import io.quorate.cli.client.ProcessArguments;
 import io.quorate.cli.process.SignalForwarder;
 import io.quorate.cli.process.Signals;
 import java.io.IOException;
@@ -66,7 +65,6 @@ final class ApplicationProcess implements AutoCloseable {
    */
   ApplicationProcess(
       List<String> command, StopOption stop, Runnable beforeShutdown, Runnable beforeExit) {
-    ProcessArguments.requireWrappable(command);
     this.command = command;
     stopTimeoutMs = TimeOption.millis(stop.timeout);
     stopSignal = stop.signalNumber();

@@ -113,14 +113,13 @@ public final class Cli {
    *
    * @return the exit status
    */
-  public static int run(OfflineCommands offline, String... arguments) {
+  public static int run(OfflineCommands offline, String... args) {
     if (!ProcessArguments.hasLocale()) {
       System.setErr(
           new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8));
     }
-    String[] args;
     try {
-      args = ProcessArguments.arguments(arguments);
+      ProcessArguments.requireDecoded(args);
     } catch (CliException e) {
       System.err.println("quorate: " + e.getMessage());
       return e.exitStatus();

@@ -20,7 +20,7 @@ final class KeyFileOption {
 
   /** Loads the key file, or returns {@link Encryption#NONE} if none is specified. */
   Encryption load() {
-    String variable = ProcessArguments.environment().getOrDefault(VARIABLE, "");
+    String variable = System.getenv().getOrDefault(VARIABLE, "");
     if (file == null && variable.isBlank()) {
       return Encryption.NONE;
     }

@@ -4,7 +4,6 @@ import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.ControlCharacters;
 import io.quorate.cli.client.Printer;
-import io.quorate.cli.client.ProcessArguments;
 import io.quorate.cli.client.RemoteZnode;
 import io.quorate.client.Holding;
 import io.quorate.client.LockBuilder;
@@ -65,7 +64,6 @@ final class LockCommands {
 
     /** Runs the child process if {@code acquirer} returns a lock, and returns the exit status. */
     int run(String ttl, Function<Quorate, Optional<Holding>> acquirer) {
-      ProcessArguments.requireWrappable(command);
       Duration timeout = duration(ttl);
       String clusterId = client().clusterId(); // also fails fast if no member is reachable
       Quorate quorate =

@@ -29,7 +29,6 @@ final class ShellCommand {
     this.option = option;
     this.command = ProcessArguments.shell(line);
     this.timeoutMs = timeoutMs;
-    ProcessArguments.requirePassable(command);
   }
 
   /**

@@ -263,7 +263,7 @@ class PullCommandTest extends CliTestBase {
   @Test
   @Tag("campaign")
   void watchSurvivesFailedExecAndDeletedRootWithoutLocale() throws Exception {
-    set("%C3%A9", "één");
+    set("word", "één");
     String exec = "test -e %s/ok && echo reloaded $(cat %s/*)".formatted(outside, dir);
     try (var cli =
         new CliProcess(

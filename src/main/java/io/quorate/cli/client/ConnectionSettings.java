@@ -59,7 +59,7 @@ public record ConnectionSettings(
    * @param user the value of {@code --user} as {@code name:password}, or null
    */
   public static ConnectionSettings of(@Nullable String server, @Nullable String user) {
-    Map<String, String> environment = ProcessArguments.environment();
+    Map<String, String> environment = System.getenv();
     boolean isServerSpecified = server != null || environment.containsKey("QUORATE_SERVER");
     return of(server, user, environment, () -> SettingsFile.read(isServerSpecified));
   }
@@ -186,7 +186,9 @@ public record ConnectionSettings(
     }
     String variable = variable(name);
     String value = environment.get(variable);
-    return value != null ? sanitize(variable, value) : file.get(name);
+    return value != null
+        ? sanitize(variable, ProcessArguments.requireDecoded(variable, value))
+        : file.get(name);
   }
 
   /**

@@ -2,27 +2,16 @@ package io.quorate.cli.client;
 
 import io.quorate.cli.process.CallerState;
 import java.io.File;
-import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.net.URI;
-import java.net.URLDecoder;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Recovers the original arguments, environment and file names of this process. Without a locale, as
- * under cron and in containers, Java decodes them as ASCII and loses all other characters. This
- * class reads the raw bytes that Linux keeps and decodes them as UTF-8.
+ * Validates the arguments, variables and file names that Java has decoded for this process. Without
+ * a locale, Java decodes them as ASCII and loses all other characters. The launchers set a locale;
+ * under {@code java -jar}, such text is rejected.
  */
 public final class ProcessArguments {
   /** Substituted for bytes that Java could not decode. */
@@ -31,6 +20,10 @@ public final class ProcessArguments {
   private static final Charset NATIVE_CHARSET =
       Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"), StandardCharsets.UTF_8);
   private static final boolean HAS_LOCALE = !NATIVE_CHARSET.equals(StandardCharsets.US_ASCII);
+  private static final String PROBLEM =
+      HAS_LOCALE
+          ? "is not valid " + NATIVE_CHARSET + "; convert it"
+          : "is not ASCII, and Java has no locale; set LC_ALL=C.UTF-8";
   private static final boolean IS_WINDOWS = File.separatorChar == '\\';
 
   private ProcessArguments() {}
@@ -47,79 +40,42 @@ public final class ProcessArguments {
         : NATIVE_CHARSET;
   }
 
-  /** Rejects the arguments of a child process if Java would replace some of their characters. */
-  public static void requirePassable(List<String> command) {
-    if (!HAS_LOCALE && String.join("", command).chars().anyMatch(c -> c > 127)) {
-      throw CliException.failed(
-          "non-ASCII arguments cannot be passed to the command without a locale; set"
-              + " LC_ALL=C.UTF-8");
-    }
-  }
-
-  /** Like {@link #requirePassable}, for a wrapped program, which Java may not have to encode. */
-  public static void requireWrappable(List<String> command) {
-    if (!CallerState.isRestorable()) {
-      requirePassable(command);
-    }
-  }
-
   /** Returns the arguments that run {@code line} in the system's shell. */
   public static List<String> shell(String line) {
     return IS_WINDOWS ? List.of("cmd", "/c", line) : List.of("sh", "-c", line);
   }
 
-  private static boolean isLossless(String decoded) {
-    return decoded.indexOf(REPLACEMENT_CHAR) < 0 && (HAS_LOCALE || decoded.indexOf('?') < 0);
+  /**
+   * @throws CliException if Java could not decode an argument
+   */
+  public static void requireDecoded(String[] arguments) {
+    for (int i = 0; i < arguments.length; i++) {
+      if (!isDecoded(arguments[i])) {
+        throw CliException.failed(
+            "argument "
+                + (i + 1)
+                + " "
+                + PROBLEM
+                + ", or use - and pass the value on standard input");
+      }
+    }
   }
 
   /**
-   * Returns the arguments as they were typed.
+   * Returns {@code text}, which came from the OS or will be passed to it.
    *
-   * @param decoded the arguments as decoded by Java
-   * @throws CliException if an argument cannot be recovered
+   * @param source names the text in the error
+   * @throws CliException if the locale cannot represent it
    */
-  public static String[] arguments(String... decoded) {
-    return Arrays.stream(decoded).allMatch(ProcessArguments::isLossless)
-        ? decoded
-        : arguments(readProcStrings("cmdline"), decoded);
+  static String requireDecoded(String source, String text) {
+    if (!isDecoded(text)) {
+      throw CliException.failed(source + " " + PROBLEM);
+    }
+    return text;
   }
 
-  /**
-   * @param rawArguments the whole command line, which ends with {@code decoded}; empty if the OS
-   *     does not provide it
-   */
-  static String[] arguments(List<byte[]> rawArguments, String... decoded) {
-    var arguments = decoded.clone();
-    int offset = rawArguments.size() - decoded.length;
-    for (int i = 0; i < decoded.length; i++) {
-      if (!isLossless(decoded[i]) || offset >= 0) {
-        String text = offset < 0 ? null : decodeUtf8(rawArguments.get(offset + i));
-        if (text == null) {
-          throw CliException.failed(
-              "argument "
-                  + (i + 1)
-                  + " is not valid UTF-8, or cannot be read without a locale; set LC_ALL=C.UTF-8, or use - and pass the value on standard input");
-        }
-        arguments[i] = text;
-      }
-    }
-    return arguments;
-  }
-
-  /** Returns the environment, decoded as UTF-8 if there is no locale. */
-  public static Map<String, String> environment() {
-    if (HAS_LOCALE) {
-      return System.getenv();
-    }
-    var environment = new HashMap<>(System.getenv());
-    for (byte[] variable : readProcStrings("environ")) {
-      String text = decodeUtf8(variable);
-      int end = text == null ? -1 : text.indexOf('=');
-      if (text != null && end > 0) {
-        environment.put(text.substring(0, end), text.substring(end + 1));
-      }
-    }
-    return environment;
+  private static boolean isDecoded(String text) {
+    return HAS_LOCALE ? text.indexOf(REPLACEMENT_CHAR) < 0 : text.chars().allMatch(c -> c < 128);
   }
 
   /**
@@ -129,10 +85,11 @@ public final class ProcessArguments {
    */
   public static Path home() {
     String property = System.getProperty("user.home", ".");
-    String variable = environment().getOrDefault("HOME", "");
+    String variable = System.getenv().getOrDefault("HOME", "");
     boolean variableDiffers = !variable.isEmpty() && !variable.equals(property);
+    // Without a locale, Java has question marks in a property that was set from a non-ASCII $HOME.
     boolean usesProperty =
-        !variableDiffers || IS_WINDOWS || (isLossless(property) && hasUserHomeOption());
+        !variableDiffers || IS_WINDOWS || (isDecoded(variable) && hasUserHomeOption());
     return path(usesProperty ? property : variable);
   }
 
@@ -141,60 +98,21 @@ public final class ProcessArguments {
         .anyMatch(option -> option.startsWith("-Duser.home="));
   }
 
-  /** Reads the NUL-terminated strings in {@code /proc/self/NAME}. */
-  private static List<byte[]> readProcStrings(String name) {
-    var strings = new ArrayList<byte[]>();
-    try {
-      byte[] content = Files.readAllBytes(Path.of("/proc/self", name));
-      int begin = 0;
-      for (int end = 0; end < content.length; end++) {
-        if (content[end] == 0) {
-          strings.add(Arrays.copyOfRange(content, begin, end));
-          begin = end + 1;
-        }
-      }
-    } catch (IOException e) {
-      // Not Linux.
-    }
-    return strings;
-  }
-
-  private static @Nullable String decodeUtf8(byte[] bytes) {
-    try {
-      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-    } catch (CharacterCodingException e) {
-      return null;
-    }
-  }
-
-  /** Converts a file name to a path, even without a locale. */
+  /**
+   * Converts a file name to a path.
+   *
+   * @throws CliException if the locale cannot represent it
+   */
   public static Path path(String name) {
-    if (HAS_LOCALE || name.chars().allMatch(c -> c < 128)) {
-      return Path.of(name);
-    }
-    String absolute = name.startsWith("/") ? name : System.getProperty("user.dir") + "/" + name;
-    // Path.of(String) rejects non-ASCII characters here, but a URI can carry the raw bytes.
-    return Path.of(URI.create("file://" + CliClient.urlEncode(absolute).replace("%2F", "/")));
+    return Path.of(requireDecoded("the file name " + name, name));
   }
 
   /**
    * Returns the last element of {@code file}.
    *
-   * @throws CliException if it is not valid UTF-8
+   * @throws CliException if Java could not decode it
    */
   public static String fileName(Path file) {
-    String decoded = String.valueOf(file.getFileName());
-    if (isLossless(decoded)) {
-      return decoded;
-    }
-    String uri = file.toUri().getRawPath().replaceFirst("/$", "").replace("+", "%2B");
-    byte[] bytes =
-        URLDecoder.decode(uri.substring(uri.lastIndexOf('/') + 1), StandardCharsets.ISO_8859_1)
-            .getBytes(StandardCharsets.ISO_8859_1);
-    String name = decodeUtf8(bytes);
-    if (name == null) {
-      throw CliException.failed("the name of " + file + " is not valid UTF-8; rename it");
-    }
-    return name;
+    return requireDecoded("the name of " + file, String.valueOf(file.getFileName()));
   }
 }
