@@ -2,13 +2,15 @@ package io.quorate.cli.client;
 
 import io.quorate.storage.files.TextFile;
 import java.io.IOException;
+import java.io.StringReader;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.regex.Matcher;
+import java.util.Properties;
 import java.util.regex.Pattern;
 
 /**
@@ -28,11 +30,9 @@ final class SettingsFile {
           "certificate",
           "key");
 
-  private static final Pattern LINE =
-      Pattern.compile("(?i)(?:quorate[_.])?([a-z_-]+)(?:\\s*[=:]\\s*|\\s+)(.*)");
-
-  /** The escapes that {@code java.util.Properties} writes. Any other backslash is literal. */
-  private static final Pattern ESCAPED = Pattern.compile("\\\\(?:u([0-9a-fA-F]{4})|([\\\\:=#! ]))");
+  /** An escape that {@link Properties} writes or, in group 1, a backslash that is literal. */
+  private static final Pattern BACKSLASH =
+      Pattern.compile("\\\\(?:[\\\\:=#! ]|u\\p{XDigit}{4})|(\\\\)");
 
   private SettingsFile() {}
 
@@ -62,34 +62,36 @@ final class SettingsFile {
       while (line.endsWith(",\\") && i + 1 < lines.size()) { // continuation of a server list
         line = line.substring(0, line.length() - 1) + lines.get(++i).stripLeading();
       }
-      if (line.isBlank() || line.startsWith("#") || line.startsWith("!")) {
-        continue;
+      // Properties would drop the single backslashes of a password or a Windows path.
+      Properties escaped = parse(BACKSLASH.matcher(line).replaceAll("$0$1"));
+      for (String key : escaped.stringPropertyNames()) {
+        String name =
+            key.toLowerCase(Locale.ROOT).replaceFirst("^quorate[_.]", "").replace('_', '-');
+        if (!NAMES.contains(name)) {
+          throw CliException.failed(
+              location
+                  + " is invalid; it must begin with one of "
+                  + String.join("=, ", NAMES)
+                  + "=");
+        }
+        // All backslashes of a command belong to the shell.
+        Properties parsed =
+            name.equals("token-command") ? parse(line.replace("\\", "\\\\")) : escaped;
+        settings.put(
+            name, ConnectionSettings.sanitize(location + ", " + name, parsed.getProperty(key, "")));
       }
-      Matcher parts = LINE.matcher(line);
-      if (!parts.matches() || !NAMES.contains(nameOf(parts))) {
-        throw CliException.failed(
-            location + " is invalid; it must begin with one of " + String.join("=, ", NAMES) + "=");
-      }
-      String name = nameOf(parts);
-      // The backslashes of a command belong to the shell.
-      String value = name.equals("token-command") ? parts.group(2) : unescape(parts.group(2));
-      settings.put(name, ConnectionSettings.sanitize(location + ", " + name, value));
     }
     return settings;
   }
 
-  private static String nameOf(Matcher line) {
-    return line.group(1).toLowerCase(Locale.ROOT).replace('_', '-');
-  }
-
-  private static String unescape(String value) {
-    return ESCAPED
-        .matcher(value)
-        .replaceAll(
-            match ->
-                Matcher.quoteReplacement(
-                    match.group(1) == null
-                        ? match.group(2)
-                        : String.valueOf((char) Integer.parseInt(match.group(1), 16))));
+  /** Parses one line at a time, because {@link Properties} reports no line numbers. */
+  private static Properties parse(String line) {
+    var properties = new Properties();
+    try {
+      properties.load(new StringReader(line));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return properties;
   }
 }

@@ -89,6 +89,26 @@ class ConnectionSettingsTest {
   }
 
   @Test
+  void settingsFileKeepsBackslashesOfPathsAndCommands() {
+    List<String> lines =
+        List.of(
+            "trusted=C:\\users\\new\\",
+            "token-command=printf a\\\\b\\ c",
+            "! remark \\",
+            "user=j\\u00f6rg\\:pw",
+            "server=a:1,\\",
+            "  b:2");
+
+    assertThat(SettingsFile.read("config", lines))
+        .isEqualTo(
+            Map.of(
+                "trusted", "C:\\users\\new\\",
+                "token-command", "printf a\\\\b\\ c",
+                "user", "jörg:pw",
+                "server", "a:1,b:2"));
+  }
+
+  @Test
   void urlCredentialsAreSentButNotDisplayed() {
     ConnectionSettings settings =
         of(Map.of("QUORATE_SERVER", "http://bob:p%40ss@quorate_1:8080/below"));
