@@ -47,6 +47,7 @@
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <re2j.version>1.8</re2j.version>
     <commons-io.version>2.22.0</commons-io.version>
+    <java-diff-utils.version>4.18</java-diff-utils.version>
     <picocli.version>4.7.7</picocli.version>
     <oauth2-oidc-sdk.version>11.39</oauth2-oidc-sdk.version>
     <vertx.version>5.2.3</vertx.version>
@@ -468,6 +469,12 @@
           <artifactId>apache5-client</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <!-- Compares values in the CLI. -->
+    <dependency>
+      <groupId>io.github.java-diff-utils</groupId>
+      <artifactId>java-diff-utils</artifactId>
+      <version>${java-diff-utils.version}</version>
     </dependency>
     <!-- Traces. Loaded only with quorate.tracing.endpoint, and exported by the JDK's HTTP client. -->
     <dependency>

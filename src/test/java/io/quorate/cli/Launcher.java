@@ -67,7 +67,8 @@ enum Launcher {
             .filter(
                 entry ->
                     !entry.endsWith(".jar")
-                        || entry.matches(".*/(picocli|jackson|hash4j|commons-io|tink|quorate)[^/]*"))
+                        || entry.matches(
+                            ".*/(picocli|jackson|hash4j|commons-io|java-diff-utils|tink|quorate)[^/]*"))
             .map(entry -> Path.of(entry).toUri().toString())
             .collect(Collectors.joining(" ")));
     return manifest;

@@ -1,5 +1,7 @@
 package io.quorate.cli.subtree;
 
+import com.github.difflib.DiffUtils;
+import com.github.difflib.patch.AbstractDelta;
 import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.Printer;
 import io.quorate.cli.client.Printer.Colour;
@@ -134,32 +136,10 @@ public final class ValueDiff {
     return lines.size() > MAX_COMPARED_LINES ? List.of() : lines;
   }
 
-  /** Computes the differing lines from the longest common subsequence. */
   private static List<DiffLine> diffLines(List<String> oldLines, List<String> newLines) {
-    var common = new int[oldLines.size() + 1][newLines.size() + 1];
-    for (int i = oldLines.size() - 1; i >= 0; i--) {
-      for (int j = newLines.size() - 1; j >= 0; j--) {
-        common[i][j] =
-            oldLines.get(i).equals(newLines.get(j))
-                ? common[i + 1][j + 1] + 1
-                : Math.max(common[i + 1][j], common[i][j + 1]);
-      }
-    }
     var lines = new ArrayList<DiffLine>();
-    int i = 0;
-    int j = 0;
-    while (i < oldLines.size() || j < newLines.size()) {
-      int oldFrom = i;
-      int newFrom = j;
-      while (i < oldLines.size() && common[i][j] == common[i + 1][j]) {
-        i++;
-      }
-      while (j < newLines.size() && common[i][j] == common[i][j + 1]) {
-        j++;
-      }
-      addHunk(lines, oldLines.subList(oldFrom, i), newLines.subList(newFrom, j));
-      i++; // skip the common line in both values
-      j++;
+    for (AbstractDelta<String> hunk : DiffUtils.diff(oldLines, newLines).getDeltas()) {
+      addHunk(lines, hunk.getSource().getLines(), hunk.getTarget().getLines());
     }
     return lines;
   }
