@@ -48,6 +48,7 @@
     <re2j.version>1.8</re2j.version>
     <commons-io.version>2.22.0</commons-io.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
+    <commons-text.version>1.15.0</commons-text.version>
     <picocli.version>4.7.7</picocli.version>
     <oauth2-oidc-sdk.version>11.39</oauth2-oidc-sdk.version>
     <vertx.version>5.2.3</vertx.version>
@@ -475,6 +476,12 @@
       <groupId>io.github.java-diff-utils</groupId>
       <artifactId>java-diff-utils</artifactId>
       <version>${java-diff-utils.version}</version>
+    </dependency>
+    <!-- Suggests the key for a misspelt one. -->
+    <dependency>
+      <groupId>org.apache.commons</groupId>
+      <artifactId>commons-text</artifactId>
+      <version>${commons-text.version}</version>
     </dependency>
     <!-- Traces. Loaded only with quorate.tracing.endpoint, and exported by the JDK's HTTP client. -->
     <dependency>

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import org.apache.commons.text.similarity.LevenshteinDistance;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
@@ -247,21 +248,7 @@ final class UnknownKeyValidator
     return filtered;
   }
 
-  /** Levenshtein distance. */
   private static int editDistance(String from, String to) {
-    int[] previousRow = new int[to.length() + 1];
-    for (int j = 0; j <= to.length(); j++) {
-      previousRow[j] = j;
-    }
-    for (int i = 1; i <= from.length(); i++) {
-      int[] row = new int[to.length() + 1];
-      row[0] = i;
-      for (int j = 1; j <= to.length(); j++) {
-        int replaced = previousRow[j - 1] + (from.charAt(i - 1) == to.charAt(j - 1) ? 0 : 1);
-        row[j] = Math.min(replaced, Math.min(previousRow[j], row[j - 1]) + 1);
-      }
-      previousRow = row;
-    }
-    return previousRow[to.length()];
+    return LevenshteinDistance.getDefaultInstance().apply(from, to);
   }
 }
