@@ -73,6 +73,9 @@ export function copySubtree(client, { path }, isMove) {
         }
       } catch (failure) {
         if (number === asked) {
+          // An outdated preview that cannot be renewed would reject every submission.
+          shownEtag = null;
+          plan.replaceChildren();
           line.hidden = false;
           line.textContent = wider.offer(failure);
         }

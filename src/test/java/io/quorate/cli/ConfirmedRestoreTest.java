@@ -98,6 +98,30 @@ class ConfirmedRestoreTest extends RecipeTestBase {
   }
 
   @Test
+  void restoredLifetimeDoesNotResetTheVersion() {
+    String at = set("/shop/offer", "old");
+    ok(server.http().delete("/znodes/shop/offer"));
+    ok(server.http().put("/znodes/shop/offer?ttl=1h", "bad"));
+
+    assertThat(previewsOfRestore("/shop", at, () -> {})).hasSize(1);
+
+    assertThat(server.http().put("/znodes/shop/offer?version=0", "stale").status()).isEqualTo(412);
+    assertThat(valueOf("/shop/offer")).isEqualTo("old");
+  }
+
+  @Test
+  void busyQueueDoesNotOutdateACopy() {
+    set("/shop/rate", "1");
+    String request = "{'from':'/shop','to':'/copy'";
+    String previewed = send("POST", "/copy", request + ",'dryRun':true}").header("ETag");
+    runOk("put", "/shop/jobs", "first");
+
+    ok(server.http().with("If-Match", previewed).post("/copy", request.replace('\'', '"') + "}"));
+
+    assertThat(valueOf("/copy/rate")).isEqualTo("1");
+  }
+
+  @Test
   void writeToAKeyDuringThePromptLeadsToANewPreview() {
     String at =
         send("POST", "/txn", "{'then':[{'put':'app/a','value':'old'}]}").header("Quorate-Zxid");

@@ -7,9 +7,11 @@ import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.server.access.AccessChange;
 import io.quorate.server.access.AccessChange.Origin;
 import io.quorate.state.Command;
+import io.quorate.state.ItemQueue;
 import io.quorate.state.Policies;
 import io.quorate.state.Precondition;
 import io.quorate.state.Readers;
+import io.quorate.state.RecipeZnodes;
 import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Lifetime;
@@ -37,6 +39,10 @@ final class CopyPlanner {
   private final List<Command.Op> copyOperations;
   private final List<Command.Op> deletions = new ArrayList<>();
   private final Map<ZPath, Origin> origins = new HashMap<>();
+
+  /** The source paths except those of queues and locks, which would outdate every preview. */
+  private final List<String> stablePaths = new ArrayList<>();
+
   private long bytes;
 
   /**
@@ -135,6 +141,9 @@ final class CopyPlanner {
         copy,
         new Origin(Readers.ofCurrent(state, path, node), state.rules().isSecret(path), false));
     sequences.recordCreated(copy, node);
+    if (!ItemQueue.isItem(path) && !RecipeZnodes.isRecipeContainer(node)) {
+      stablePaths.add(path.toString());
+    }
     deletions.add(
         new Command.Delete(path, new Precondition.OneOf(List.of(Precondition.Etags.copied(node)))));
   }
@@ -170,7 +179,7 @@ final class CopyPlanner {
 
   /** Covers which znodes are copied. A value that has changed is not lost, so it is left out. */
   String etag() {
-    return PreviewGuard.etagOf(deletions.stream().map(delete -> delete.path().toString()));
+    return PreviewGuard.etagOf(stablePaths.stream());
   }
 
   ZPath from() {

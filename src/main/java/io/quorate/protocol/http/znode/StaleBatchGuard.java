@@ -65,12 +65,13 @@ final class StaleBatchGuard {
     return switch (operation) {
       case Command.SetData set ->
           new Command.SetData(set.path(), set.data(), set.contentType(), sameData);
+      // With an ETag, a put that recreates the znode would reset its version to 0.
       case Command.Put put ->
           new Command.Put(
               put.path(),
               put.data(),
               put.contentType(),
-              sameData,
+              new Precondition.Version(node.version()),
               put.acl(),
               put.lifetime(),
               put.parents(),
