@@ -47,6 +47,16 @@ function childrenOf({ path, children = [] }) {
 }
 
 /**
+ * An ordinary container looks like that of a lock, so the descendants decide.
+ *
+ * @param {TreeNode} node
+ * @return {boolean}
+ */
+function isRecipeOnly(node) {
+  return isInUse(node) && childrenOf(node).every(isRecipeOnly);
+}
+
+/**
  * Returns the deletes, children first. Each fails if its znode has a new value or a new child. A queue or a lock is deleted as a
  * whole, since its clients would outdate every preview. So is an unreadable znode, whose children are unknown.
  *
@@ -58,7 +68,7 @@ function deletesOf(node) {
     return [{ delete: node.path, recursive: true }];
   }
   const ifUnchanged = { delete: node.path, etag: toHex(node.stat.mzxid) };
-  return isInUse(node) ? [{ ...ifUnchanged, recursive: true }] : [...childrenOf(node).flatMap(deletesOf), ifUnchanged];
+  return isRecipeOnly(node) ? [{ ...ifUnchanged, recursive: true }] : [...childrenOf(node).flatMap(deletesOf), ifUnchanged];
 }
 
 /**

@@ -83,6 +83,22 @@ class ConsoleConfirmationIT extends ConsoleActionTestBase {
   }
 
   @Test
+  void deleteOfAContainerSparesAValueWrittenAfterThePreview() throws Exception {
+    send(request("/contained?mode=container").PUT(HttpRequest.BodyPublishers.noBody()));
+    put("/contained/rate", "1");
+    select("/contained");
+    browser.click("#delete");
+    browser.click("#delete-sure");
+    put("/contained/new", "theirs");
+
+    browser.click("#delete-now");
+
+    browser.await("document.querySelector('dialog " + PROBLEM + ", .notice')");
+    assertThat(get("/contained/new")).isEqualTo("theirs");
+    expectRejections("/txn");
+  }
+
+  @Test
   void outdatedMoveGetsANewPreview() throws Exception {
     put("/moved/a", "1");
     select("/moved");
