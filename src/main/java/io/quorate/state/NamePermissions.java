@@ -18,15 +18,25 @@ public final class NamePermissions {
    * names of their children. For a deleted znode, the policy and its last ACL decide.
    */
   public static boolean maySee(State state, List<Identity> identities, ZPath path) {
+    return maySeeWithin(state, identities, path, ZPath.ROOT);
+  }
+
+  /**
+   * Like {@link #maySee}, but ignores the ancestors of {@code top}.
+   *
+   * @param top {@code path} or an ancestor, whose name is public to those who may read it
+   */
+  public static boolean maySeeWithin(
+      State state, List<Identity> identities, ZPath path, ZPath top) {
     if (path.toString().length() > MAX_PATH_CHARS) {
       return identities.contains(Identity.SUPER);
     }
-    for (ZPath ancestor = path; !ancestor.isRoot(); ancestor = ancestor.parent()) {
+    for (ZPath ancestor = path; !ancestor.equals(top); ancestor = ancestor.parent()) {
       if (!mayRead(state, identities, ancestor)) {
         return false;
       }
     }
-    return mayRead(state, identities, ZPath.ROOT);
+    return mayRead(state, identities, top);
   }
 
   private static boolean mayRead(State state, List<Identity> identities, ZPath path) {

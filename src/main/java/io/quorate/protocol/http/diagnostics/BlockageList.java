@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 
 /**
  * The queues, locks or services at which clients are blocked. It reports the worst of those that
- * the caller may see, and only counts the others. Not thread-safe.
+ * the caller may see, and counts the others for an operator. Not thread-safe.
  */
 final class BlockageList {
   private static final int MAX_LISTED = 10;
@@ -17,7 +17,7 @@ final class BlockageList {
 
   private final Inspection inspection;
   private final List<Blockage> visible = new ArrayList<>();
-  private int count;
+  private int hiddenCount;
 
   BlockageList(Inspection inspection) {
     this.inspection = inspection;
@@ -28,9 +28,10 @@ final class BlockageList {
    * @param finding called only if it is listed
    */
   void add(ZPath path, long impact, Supplier<String> finding, String remedy) {
-    count++;
     if (inspection.maySee(path)) {
       visible.add(new Blockage(impact, finding, remedy));
+    } else if (inspection.isOperator()) {
+      hiddenCount++;
     }
   }
 
@@ -43,7 +44,7 @@ final class BlockageList {
         .sorted(Comparator.comparingLong(Blockage::impact).reversed())
         .limit(MAX_LISTED)
         .forEach(worst -> findings.report(Severity.CRITICAL, worst.finding.get(), worst.remedy));
-    int unlisted = count - Math.min(visible.size(), MAX_LISTED);
+    int unlisted = hiddenCount + Math.max(0, visible.size() - MAX_LISTED);
     if (unlisted > 0) {
       findings.report(
           Severity.CRITICAL,

@@ -143,7 +143,8 @@ public final class Doctor {
 
   private void checkData(ApiRequest request, ClusterFacts facts, Findings findings) {
     State state = await(coordinator.read(Consistency.LINEARIZABLE));
-    var inspection = new Inspection(state, authorizer.readerOf(request));
+    var inspection =
+        new Inspection(state, authorizer.readerOf(request), authorizer.isOperator(request));
     ServiceCheck.run(inspection, ZPath.of(configuration.services().path()), findings);
     QueueCheck.run(inspection, clock.wallMs(), findings);
     findings.attempt(

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.diagnostics;
 
 import io.quorate.state.KeyPermissions;
 import io.quorate.state.NamePermissions;
+import io.quorate.state.Policies;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.rules.RuleScope;
@@ -13,10 +14,14 @@ import java.util.List;
  * The data that the {@link Doctor} checks for one caller.
  *
  * @param reader decides which paths and keys a result may name
+ * @param isOperator whether a result may count the problems that it may not name
  */
-record Inspection(State state, List<Identity> reader) {
+record Inspection(State state, List<Identity> reader, boolean isOperator) {
+  /** A tenant may not read the ancestors of its policy, whose path {@code /policies} lists. */
   boolean maySee(ZPath path) {
-    return NamePermissions.maySee(state, reader, path);
+    Policies.Policy policy = state.policies().nearest(path);
+    ZPath top = policy == null ? ZPath.ROOT : policy.path();
+    return NamePermissions.maySeeWithin(state, reader, path, top);
   }
 
   boolean maySee(RuleScope scope) {

@@ -5,6 +5,7 @@ import static io.quorate.protocol.http.diagnostics.DoctorFixtures.findingsOf;
 import static io.quorate.protocol.http.diagnostics.DoctorFixtures.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.server.cluster.AdvertisedAddresses;
 import io.quorate.server.cluster.ClusterAdmin;
@@ -42,6 +43,32 @@ class DoctorHttpTest {
           .contains("/public has", "clock is unhealthy (differenceMs 14189)", "Set it.");
       assertThat(other.toString()).doesNotContain("/private");
       assertThat(other.path("skipped").toString()).contains("sessions", "overload", "the setup of");
+    }
+  }
+
+  @Test
+  void tenantGetsTheFindingsOfItsSubtreeAndNoCountOfOthers() {
+    try (WebServer server = startWithBadClock("--quorate.operators=x509:CN=ops")) {
+      RawHttpClient operator =
+          server.http().as("admin:secret").with("Content-Type", "application/json");
+      for (String tenant : List.of("/tenants/own", "/tenants/other")) {
+        operator.put("/znodes" + tenant + "/large?parents=true", "1".repeat(600_000));
+        operator.put("/queues" + tenant + "/jobs", "{\"maxItems\":1}");
+        operator.post("/queues" + tenant + "/jobs", "1");
+        operator.put("/rules?path=" + tenant, "{\"maxBytes\":620000}");
+      }
+      server.http().as("team:pw").put("/znodes/tenants/own/hidden?acl=creator", "");
+      operator.put("/queues/tenants/own/hidden/mail", "{\"maxItems\":1}");
+      operator.post("/queues/tenants/own/hidden/mail", "1");
+      var readable = new Acl(List.of(new Acl.Entry(Acl.READ, "world", "anyone")));
+      var strangerOnly = new Acl(List.of(new Acl.Entry(Acl.READ, "ip", "192.0.2.1")));
+      server.member.submit(new Command.SetPolicy(ZPath.of("/tenants/own"), readable));
+      server.member.submit(new Command.SetPolicy(ZPath.ROOT, strangerOnly));
+
+      assertThat(operator.get(PARTIAL).text()).contains("/other/jobs", "/hidden/mail");
+      assertThat(server.http().get(PARTIAL).text())
+          .contains("queue /tenants/own/jobs is full", "/tenants/own uses", "/own/large has")
+          .doesNotContain("/other", "hidden", "not listed");
     }
   }
 
