@@ -139,11 +139,23 @@ final class DoctorCommand extends CliCommand {
     Response response = member.sendUnchecked(get(target));
     if (response.status() == 400
         && response.raw().error().orElseThrow().code().equals("BADARGUMENTS")) {
-      throw CliException.failed(
-          "it runs an earlier version; upgrade it, or check it with that version's command");
+      readEarlierReport(server, member);
+      return;
     }
-    JsonNode report = response.requireSuccess().json();
+    addReport(server, response.requireSuccess().json());
     isClusterChecked = true;
+  }
+
+  /** A member of format level 10 accepts no parameters, and reports only to operators. */
+  private void readEarlierReport(URI server, CliClient member) {
+    warn(server + " runs an earlier version, which has fewer checks");
+    if (isProduction) {
+      skip("skipped the production checklist of " + server + ": upgrade it first");
+    }
+    addReport(server, member.sendUnchecked(get("/diagnostics/doctor")).requireSuccess().json());
+  }
+
+  private void addReport(URI server, JsonNode report) {
     report.path("findings").forEach(found -> findings.add(DoctorFinding.of(found)));
     report.path("warnings").forEach(text -> warn(text.asString("")));
     report.path("skipped").forEach(text -> skip(text.asString("")));

@@ -15,7 +15,7 @@ record DoctorFinding(String severity, String finding, String remedy) {
 
   static DoctorFinding of(JsonNode document) {
     return new DoctorFinding(
-        document.path("severity").asString(""),
+        document.path("severity").asString("major"),
         document.path("finding").asString(""),
         document.path("remedy").asString(""));
   }

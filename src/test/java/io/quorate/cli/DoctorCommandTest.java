@@ -48,7 +48,7 @@ class DoctorCommandTest extends CliTestBase {
     server.http().put("/znodes/shop?parents=true", "x".repeat(600_000));
     String stopped = "http://127.0.0.1:" + MemberProcess.freePort();
     try (var loading = new MockMember(request -> problem(503, "CONNECTIONLOSS", "loaded 40 %"));
-        var earlier = new MockMember(DoctorCommandTest::respondAsEarlierVersion);
+        var earlier = new MockMember(request -> respondAsEarlierVersion(request, "{}"));
         var last = new MockMember(request -> MockResponse.of(200, "{}"))) {
       Result result =
           runAt(
@@ -59,8 +59,21 @@ class DoctorCommandTest extends CliTestBase {
               "start it, or remove it from --server",
               loading.url() + " is not serving (loaded 40 %")
           .containsOnlyOnce("/shop has 600000 bytes");
-      assertThat(result.err()).contains(earlier.url() + ": it runs an earlier version; upgrade it");
+      assertThat(result.err()).contains(earlier.url() + " runs an earlier version");
       assertThat(last.requests).anyMatch(request -> request.endsWith("scope=member"));
+    }
+  }
+
+  @Test
+  void memberOfAnEarlierVersionRunsItsOwnChecks() throws IOException {
+    String report = "{\"findings\":[{\"finding\":\"no leader\",\"remedy\":\"start one\"}]}";
+    try (var healthy = new MockMember(request -> respondAsEarlierVersion(request, "{}"));
+        var failing = new MockMember(request -> respondAsEarlierVersion(request, report))) {
+      assertThat(runAt(healthy.url(), "doctor").status()).isEqualTo(Cli.EXIT_OK);
+      assertThat(runAt(failing.url(), "doctor").out().lines())
+          .containsExactly("! no leader: start one");
+      assertThat(runAt(healthy.url(), "doctor", "--production").err())
+          .contains("skipped the production checklist of " + healthy.url());
     }
   }
 
@@ -87,10 +100,10 @@ class DoctorCommandTest extends CliTestBase {
     return new MockMember(request -> MockResponse.of(200, report));
   }
 
-  private static MockResponse respondAsEarlierVersion(String request) {
+  private static MockResponse respondAsEarlierVersion(String request, String report) {
     return request.contains("?")
         ? problem(400, "BADARGUMENTS", "unknown query parameter")
-        : MockResponse.of(200, "{}");
+        : MockResponse.of(200, report);
   }
 
   private static MockResponse problem(int status, String code, String detail) {
