@@ -270,6 +270,9 @@ await client.resume();
 showUser();
 keepCluster(client, freshness);
 await tree.start();
-follow();
+// A page that the user has opened meanwhile keeps its input.
+if (!pages.isOpen) {
+  follow();
+}
 every(ACCESS_POLL_MS, () => client.isRefused || client.refreshAccess());
 every(ACCESS_POLL_MS, () => client.isRefused || node.refreshPermissions());

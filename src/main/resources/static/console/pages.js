@@ -65,9 +65,14 @@ export class Pages {
     return OPERATOR_PAGES.includes(name) && !operator && identities.length > 0 ? operatorRequiredPage : PAGES[name];
   }
 
+  /** @return {boolean} false while the tree is shown */
+  get isOpen() {
+    return this.#name !== null;
+  }
+
   /** Whether the open page may show values of znodes or keys. */
   get showsValues() {
-    return this.#name !== null && !PAGES_WITHOUT_VALUES.includes(this.#name);
+    return this.isOpen && !PAGES_WITHOUT_VALUES.includes(this.#name);
   }
 
   /** Stops the page and removes its content. */

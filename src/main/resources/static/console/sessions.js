@@ -21,6 +21,7 @@ export function sessionsPage(client, page, given = '') {
   const ended = el('div', { id: 'ended-sessions' });
   let document = null;
   let roles = new Map();
+  let rolesFailure = null;
   let members = [];
 
   const draw = () => {
@@ -31,6 +32,7 @@ export function sessionsPage(client, page, given = '') {
     const found = document.sessions.filter((session) => matches(session.id, session.address) || matchingRoles(session).length > 0);
     found.sort((a, b) => b.ephemerals - a.ephemerals);
     redraw(open, () => card(`${document.total.toLocaleString('en')} open`, filter,
+      rolesFailure && el('p', { class: 'problem' }, `Locks and groups could not be read: ${rolesFailure.message}`),
       found.length === 0
         ? el('p', { class: 'quiet pad' }, wanted ? 'No sessions match the filter.' : 'No open sessions.')
         : table(['session', 'locks and groups', 'client', 'last heartbeat', { text: 'timeout', number: true }, { text: 'ephemerals', number: true }, ''],
@@ -47,7 +49,9 @@ export function sessionsPage(client, page, given = '') {
   };
   const look = async () => {
     try {
-      [{ document }, roles, { members }] = await Promise.all([client.read('sessions?limit=10000'), readRoles(client), readCluster(client)]);
+      // An overloaded member may reject the listing of locks, and must still list its sessions.
+      const rolesOrFailure = readRoles(client).then((read) => [read, null], (failure) => [new Map(), failure]);
+      [{ document }, [roles, rolesFailure], { members }] = await Promise.all([client.read('sessions?limit=10000'), rolesOrFailure, readCluster(client)]);
       draw();
     } catch (failure) {
       redraw(open, () => refusal(failure));

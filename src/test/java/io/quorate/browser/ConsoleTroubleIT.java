@@ -99,6 +99,20 @@ class ConsoleTroubleIT extends ConsoleTestBase {
   }
 
   @Test
+  void sessionsAreListedWhileTheListingOfLocksFails() throws Exception {
+    JsonNode holder = contend("/jam/door", "exclusive");
+    open("#query");
+    stubFetch(
+        "url.pathname === '/locks'",
+        "Response.json({code: 'THROTTLED', detail: 'busy'}, {headers: {'Quorate-Status': 429}})");
+
+    browser.run("location.hash = '#sessions';");
+
+    awaitText("#open-sessions", holder.path("id").asString());
+    assertThat(text("#open-sessions")).contains("Locks and groups could not be read");
+  }
+
+  @Test
   void sessionOfAnotherMemberLinksToItAndARefreshKeepsFocusAndScroll() throws Exception {
     open("#query");
     stubFetch(
