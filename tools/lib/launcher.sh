@@ -88,9 +88,10 @@ quorate_has_few_cpus() (
 # Sets the JVM's environment. Call it after quorate_scan, and before changing any variable.
 quorate_prepare() {
   [ "$quorate_kind" != wrapper ] || quorate_prepare_wrapper
-  # Cron and containers set no locale, so Java would decode file names and arguments as ASCII.
-  case ${LC_ALL:-${LC_CTYPE:-${LANG:-}}} in
-    '' | C | POSIX) export LC_ALL=C.UTF-8 ;;
+  # Java decodes file names and arguments as ASCII if no locale is set, as under cron, or if any LC_ variable or LANG names one
+  # that is not installed, as often over SSH. An error message has a colon, also where "locale" itself is missing.
+  case $(locale charmap 2>&1) in
+    '' | *:* | ANSI_X3.4-1968 | *ASCII) export LC_ALL=C.UTF-8 ;;
   esac
   # Limit glibc's malloc arenas; otherwise each thread may retain freed memory.
   export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"

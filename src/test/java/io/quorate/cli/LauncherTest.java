@@ -67,6 +67,22 @@ class LauncherTest {
     }
   }
 
+  /** SSH passes on the client's variables. One missing locale makes Java ignore all of them. */
+  @ParameterizedTest
+  @Requires(Prerequisite.LINUX)
+  @CsvSource({"'', ''", "POSIX, ''", "xx_XX.UTF-8, ''", "xx_XX, ''", "C.UTF-8, xx_XX.UTF-8"})
+  void missingLocaleIsReplacedByUtf8(String lang, String time) throws IOException {
+    String script = ". $0; quorate_scan get; quorate_prepare; echo \"${LC_ALL-unset}\"";
+    for (String shell : List.of("sh", "bash")) {
+      var builder = new ProcessBuilder(shell, "-euc", script, SHARED);
+      builder.environment().keySet().removeIf(name -> name.startsWith("LC_"));
+      builder.environment().put("LANG", lang);
+      builder.environment().put("LC_TIME", time);
+
+      assertThat(builder.start().inputReader().lines()).as(shell).containsExactly("C.UTF-8");
+    }
+  }
+
   @ParameterizedTest
   @CsvSource({
     "'', max, -1, false",
