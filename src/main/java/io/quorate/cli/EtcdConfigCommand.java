@@ -1,6 +1,7 @@
 package io.quorate.cli;
 
 import io.quorate.cli.client.CliException;
+import io.quorate.cli.client.ProcessArguments;
 import io.quorate.cli.etcd.EtcdSettings;
 import io.quorate.cli.etcd.EtcdSettingsFile;
 import io.quorate.cli.etcd.EtcdSettingsReader;
@@ -63,7 +64,8 @@ final class EtcdConfigCommand extends CliCommand {
         EtcdTranslator.translate(
             settings,
             Optional.ofNullable(System.getenv("QUORATE_MEMBERS_SECRET"))
-                .filter(secret -> !secret.isBlank()));
+                .filter(secret -> !secret.isBlank())
+                .map(secret -> ProcessArguments.requireDecoded("QUORATE_MEMBERS_SECRET", secret)));
     var document = new LinkedHashMap<String, Object>();
     document.put("configuration", translation.keys());
     document.put("notes", translation.notes());

@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  * @param rawValues the values by key name
  */
 public record ConfigValues(Map<String, String> rawValues) {
+  /** Substituted for the bytes of an argument or a variable that Java could not decode. */
+  private static final char REPLACEMENT_CHAR = '\ufffd';
+
   public ConfigValues {
     rawValues = Map.copyOf(rawValues);
   }
@@ -34,7 +37,13 @@ public record ConfigValues(Map<String, String> rawValues) {
    *     expected format
    */
   <T> T get(ConfigKey<T> key) {
-    return key.format().parser().parse(key.name(), rawValue(key));
+    String value = rawValue(key);
+    // The secret stays as decoded: correcting it would disconnect this member from its peers.
+    if (value.indexOf(REPLACEMENT_CHAR) >= 0 && !key.equals(ConfigKeys.MEMBERS_SECRET)) {
+      throw new InvalidConfigurationException(
+          key.name(), "(cannot be decoded)", "UTF-8 text, and set LC_ALL=C.UTF-8");
+    }
+    return key.format().parser().parse(key.name(), value);
   }
 
   String rawValue(ConfigKey<?> key) {

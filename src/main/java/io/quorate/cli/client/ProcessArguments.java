@@ -40,8 +40,13 @@ public final class ProcessArguments {
         : NATIVE_CHARSET;
   }
 
-  /** Returns the arguments that run {@code line} in the system's shell. */
+  /**
+   * Returns the arguments that run {@code line} in the system's shell.
+   *
+   * @throws CliException if Java would replace some of its characters
+   */
   public static List<String> shell(String line) {
+    requireDecoded("the shell command", line);
     return IS_WINDOWS ? List.of("cmd", "/c", line) : List.of("sh", "-c", line);
   }
 
@@ -67,7 +72,7 @@ public final class ProcessArguments {
    * @param source names the text in the error
    * @throws CliException if the locale cannot represent it
    */
-  static String requireDecoded(String source, String text) {
+  public static String requireDecoded(String source, String text) {
     if (!isDecoded(text)) {
       throw CliException.failed(source + " " + PROBLEM);
     }
@@ -101,10 +106,15 @@ public final class ProcessArguments {
   /**
    * Converts a file name to a path.
    *
-   * @throws CliException if the locale cannot represent it
+   * @throws CliException if the locale cannot represent it, or the directory that it is relative to
    */
   public static Path path(String name) {
-    return Path.of(requireDecoded("the file name " + name, name));
+    Path path = Path.of(requireDecoded("the file name " + name, name));
+    if (!path.isAbsolute() && !name.equals("-")) {
+      // Java would resolve it against the mangled name, and could create that directory.
+      requireDecoded("the name of the working directory", System.getProperty("user.dir", ""));
+    }
+    return path;
   }
 
   /**

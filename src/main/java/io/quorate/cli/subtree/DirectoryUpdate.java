@@ -109,7 +109,9 @@ public final class DirectoryUpdate {
     for (String segment : name.split("/")) {
       Path element;
       try {
-        element = ProcessArguments.path(segment).getFileName();
+        element =
+            Path.of(ProcessArguments.requireDecoded("the file name " + name, segment))
+                .getFileName();
       } catch (InvalidPathException e) {
         element = null;
       }

@@ -8,11 +8,14 @@ import io.quorate.cli.MockMember;
 import io.quorate.cli.MockMember.MockResponse;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
+import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -64,6 +67,39 @@ class ProcessArgumentsTest {
     }
   }
 
+  /** Java would create a sibling of the working directory, with question marks in its name. */
+  @Test
+  @Requires(Prerequisite.LINUX)
+  void relativePathInNonAsciiDirectoryIsRejectedWithoutLocale(@TempDir Path dir) throws Exception {
+    Path workingDirectory = Files.createDirectory(dir.resolve("jörg"));
+    ProcessBuilder init =
+        withoutLocale(Map.of(), List.of(), "init", "cluster", "--member", "127.0.0.1");
+
+    String output = outputOf(init.directory(workingDirectory.toFile()));
+
+    try (var files = Files.list(dir)) {
+      assertThat(files).containsExactly(workingDirectory);
+    }
+    assertThat(output).contains("working directory is not ASCII", "LC_ALL=C.UTF-8");
+  }
+
+  @Test
+  @Requires(Prerequisite.LINUX)
+  void nonAsciiTokenCommandAndSecretAreRejectedWithoutLocale(@TempDir Path dir) throws Exception {
+    try (var member = new MockMember(request -> MockResponse.of(200, request))) {
+      Path settings = Files.createDirectories(dir.resolve(".config/quorate"));
+      Files.writeString(
+          settings.resolve("config"), "server=" + member.url() + "\ntoken-command=echo jörg");
+      Path etcd = Files.writeString(dir.resolve("etcd.yaml"), "name: a\n");
+      Map<String, String> secret = Map.of("QUORATE_MEMBERS_SECRET", "größe".repeat(8));
+
+      assertThat(runWithoutLocale(Map.of("HOME", dir.toString()), List.of(), "get", "/x"))
+          .contains("shell command is not ASCII");
+      assertThat(runWithoutLocale(secret, List.of(), "etcd-config", etcd.toString()))
+          .contains("QUORATE_MEMBERS_SECRET is not ASCII");
+    }
+  }
+
   private static String runWithoutLocale(String... arguments) throws Exception {
     return runWithoutLocale(Map.of(), List.of(), arguments);
   }
@@ -71,14 +107,27 @@ class ProcessArgumentsTest {
   /** Runs a command in a separate process without a locale and returns its output. */
   private static String runWithoutLocale(
       Map<String, String> environment, List<String> options, String... arguments) throws Exception {
+    return outputOf(withoutLocale(environment, options, arguments));
+  }
+
+  private static ProcessBuilder withoutLocale(
+      Map<String, String> environment, List<String> options, String... arguments) {
     var line = new java.util.ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
     line.addAll(options);
-    line.addAll(List.of("-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path")));
+    String classPath =
+        Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+            .map(entry -> Path.of(entry).toAbsolutePath().toString())
+            .collect(Collectors.joining(File.pathSeparator));
+    line.addAll(List.of("-XX:TieredStopAtLevel=1", "-cp", classPath));
     line.add(CliTest.class.getName());
     line.addAll(List.of(arguments));
     var builder = new ProcessBuilder(line).redirectErrorStream(true);
     builder.environment().keySet().removeIf(name -> name.startsWith("LC_") || name.equals("LANG"));
     builder.environment().putAll(environment);
+    return builder;
+  }
+
+  private static String outputOf(ProcessBuilder builder) throws Exception {
     Process process = builder.start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     process.waitFor();
