@@ -10,9 +10,8 @@ import io.quorate.config.LoopbackAddress;
 import java.net.URI;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
@@ -40,8 +39,8 @@ final class DoctorCommand extends CliCommand {
   @Option(names = "--production", description = "Also check the production checklist.")
   boolean isProduction;
 
-  /** A set, because members on one machine report the same about it. */
-  private final Set<DoctorFinding> findings = new LinkedHashSet<>();
+  /** By text, because several members can report the same problem. */
+  private final Map<String, DoctorFinding> findings = new LinkedHashMap<>();
 
   private final DoctorComparisons comparisons = new DoctorComparisons(this::report);
   private int skipped;
@@ -65,7 +64,7 @@ final class DoctorCommand extends CliCommand {
       }
       warn(MANUAL_CHECKS);
     }
-    findings.stream().sorted(DoctorFinding.WORST_FIRST).forEach(this::printFinding);
+    findings.values().stream().sorted(DoctorFinding.WORST_FIRST).forEach(this::printFinding);
     if (findings.isEmpty()) {
       print(
           Map.of("findings", 0, "skipped", skipped),
@@ -156,7 +155,7 @@ final class DoctorCommand extends CliCommand {
   }
 
   private void addReport(URI server, JsonNode report) {
-    report.path("findings").forEach(found -> findings.add(DoctorFinding.of(found)));
+    report.path("findings").forEach(found -> add(DoctorFinding.of(found)));
     report.path("warnings").forEach(text -> warn(text.asString("")));
     report.path("skipped").forEach(text -> skip(text.asString("")));
     if (report.has("encryption")) {
@@ -212,7 +211,11 @@ final class DoctorCommand extends CliCommand {
   }
 
   private void report(String finding, String remedy) {
-    findings.add(new DoctorFinding("major", finding, remedy));
+    add(new DoctorFinding("major", finding, remedy));
+  }
+
+  private void add(DoctorFinding found) {
+    findings.putIfAbsent(found.finding(), found);
   }
 
   private void printFinding(DoctorFinding found) {

@@ -66,12 +66,14 @@ class DoctorCommandTest extends CliTestBase {
 
   @Test
   void memberOfAnEarlierVersionRunsItsOwnChecks() throws IOException {
-    String report = "{\"findings\":[{\"finding\":\"no leader\",\"remedy\":\"start one\"}]}";
+    String report = "{\"findings\":[{\"finding\":\"no leader\",\"remedy\":\"fix it\"}]}";
     try (var healthy = new MockMember(request -> respondAsEarlierVersion(request, "{}"));
-        var failing = new MockMember(request -> respondAsEarlierVersion(request, report))) {
+        var failing = new MockMember(request -> respondAsEarlierVersion(request, report));
+        MockMember upgraded = reporting("critical", "no leader")) {
       assertThat(runAt(healthy.url(), "doctor").status()).isEqualTo(Cli.EXIT_OK);
       assertThat(runAt(failing.url(), "doctor").out().lines())
-          .containsExactly("! no leader: start one");
+          .containsExactly("! no leader: fix it");
+      assertThat(runAt(upgraded.url() + "," + failing.url(), "doctor").out().lines()).hasSize(1);
       assertThat(runAt(healthy.url(), "doctor", "--production").err())
           .contains("skipped the production checklist of " + healthy.url());
     }
