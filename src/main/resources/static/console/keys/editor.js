@@ -177,12 +177,12 @@ export class KeyEditor {
   #write() {
     return attempt(this.#save, this.#problem, async () => {
       const value = this.#bytes();
-      if (!(await this.#validator.check()) || !(await this.#checkSyntax())) {
-        return;
-      }
       // A save can wait for an election, and would discard what is typed meanwhile.
       this.#area.readOnly = true;
       try {
+        if (!(await this.#validator.check()) || !(await this.#checkSyntax())) {
+          return;
+        }
         const isApplied = await compareAndSet(this.#client, this.#key, this.#expected, value);
         const newest = isApplied ? null : await readKey(this.#client, this.#key, undefined, true);
         // An earlier save, whose response was lost, is no conflict.

@@ -69,6 +69,28 @@ class ConsoleDraftsIT extends ConsoleActionTestBase {
   }
 
   @Test
+  void keyIsReadOnlyWhileItsSaveAwaitsValidation() throws Exception {
+    send(post("/txn", "{\"then\":[{\"put\":\"validated\",\"value\":\"old\"}]}"));
+    open("#etcd?key=validated");
+    browser.run(
+        """
+        const realFetch = window.fetch;
+        const elected = new Promise((resolve) => { window.elect = resolve; });
+        window.fetch = (target, options) => String(target).includes('rules/validate')
+          ? elected.then(() => realFetch(target, options)) : realFetch(target, options);""");
+    browser.click("#key-edit");
+    typeValue("saved");
+
+    browser.click("#key-save");
+    browser.run("document.querySelector('code-editor').focus();");
+    browser.type(" and lost");
+
+    assertThat(editorText()).isEqualTo("saved");
+    browser.run("window.elect();");
+    awaitText("#notices", "Saved");
+  }
+
+  @Test
   void queryOutlastsAnotherPage() {
     open("#query");
     type("#sql", "SELECT unfinished FROM");
