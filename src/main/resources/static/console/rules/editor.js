@@ -98,6 +98,10 @@ export function editRules(client, existing, onSaved) {
       commands.refresh();
     };
     const wellFormedRules = async () => {
+      // A pasted space would leave the intended subtree without its rules, and its secrets unmasked.
+      if (!existing && kind.value === 'path' && /\s$/.test(name.value)) {
+        throw new Error('The path ends with a space. Remove it, or add a / if it is part of the name.');
+      }
       if (list.children.length === 0) {
         throw new Error('Add at least one rule. To remove all rules, close this dialog and use Delete.');
       }

@@ -209,6 +209,9 @@ class RulesConsoleIT extends ConsoleTestBase {
     open("#rules");
 
     click("#rule-add");
+    type("#rule-scope", "/ruled ");
+    click("#rule-save");
+    awaitText("dialog .problem", "The path ends with a space");
     type("#rule-scope", "/ruled");
     type("[name=match]", "*.yml");
     browser.run("document.querySelector('[name=format]').value = 'yaml';");
