@@ -186,6 +186,8 @@ const account = {
   signingOut: () => {
     node.closeEditor();
     dropAllDrafts();
+    // A page's parameter, such as SQL, is input of the user. In the path of a znode, `?` is part of a name.
+    history.replaceState(null, '', location.hash.replace(/^(#\w+)\?.*/s, '$1'));
     clearAll();
   },
   changed: reloadAll,

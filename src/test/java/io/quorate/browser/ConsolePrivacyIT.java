@@ -50,6 +50,26 @@ class ConsolePrivacyIT extends ConsoleTestBase {
   }
 
   @Test
+  void signOutRemovesTheSqlFromThePageAndTheAddress() throws Exception {
+    open("#query");
+    browser.click("#credentials");
+    type("#user", "owner");
+    type("#password", "pw");
+    browser.click("dialog button[type=submit]");
+    browser.await("!document.querySelector('dialog')");
+    browser.run("location.hash = `#query?SELECT '" + MARKER + "' AS word`;");
+    browser.await("document.querySelector('#result').textContent.includes('" + MARKER + "')");
+
+    browser.click("#credentials");
+    browser.click("#sign-out");
+
+    browser.await("!document.querySelector('dialog') && document.querySelector('#result .card')");
+    assertThat(browser.text("location.href")).contains("#query").doesNotContain(MARKER);
+    assertThat(browser.text("document.querySelector('#sql').value")).doesNotContain(MARKER);
+    assertThat(browser.text("JSON.stringify(sessionStorage) + " + HTML)).doesNotContain(MARKER);
+  }
+
+  @Test
   void editedRuleMasksTheValueAndItsOpenDiff() throws Exception {
     putRule("/turned", "{\"keepVersions\":1}");
     put("/turned/value", MARKER + "-old");
