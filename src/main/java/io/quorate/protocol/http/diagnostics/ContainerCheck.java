@@ -48,7 +48,7 @@ final class ContainerCheck {
       findings.warn(
           "a container is deleted after its last child; to keep one, write its value again with PUT /znodes/PATH?mode=persistent");
     }
-    if (unreadableCount > 0) {
+    if (unreadableCount > 0 && inspection.isOperator()) {
       findings.warn("some containers were not checked, for lack of read permission");
     }
   }

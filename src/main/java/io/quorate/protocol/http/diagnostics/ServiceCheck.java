@@ -22,12 +22,16 @@ final class ServiceCheck {
   static void run(Inspection inspection, ZPath base, Findings findings) {
     // An instance that the caller may not read still serves other clients.
     var catalog = new ServiceCatalog(inspection.state(), List.of(Identity.SUPER), SecretMask.NONE);
+    var countable =
+        inspection.isOperator()
+            ? catalog
+            : new ServiceCatalog(inspection.state(), inspection.reader(), SecretMask.NONE);
     var down = new BlockageList(inspection);
     for (ZPath service : catalog.servicesWithHealth(base)) {
       if (catalog.instances(catalog.children(service)).anyMatch(ServiceInstance::enabled)) {
         continue;
       }
-      List<InstanceHealth> instances = catalog.health(service);
+      List<InstanceHealth> instances = countable.health(service);
       long failing =
           instances.stream().filter(instance -> instance.status() == Status.FAILING).count();
       if (failing > 0) {

@@ -73,6 +73,29 @@ class DoctorHttpTest {
   }
 
   @Test
+  void tenantGetsNoSignOfUnreadableInstancesOrContainers() {
+    try (WebServer server = startWithBadClock("--quorate.operators=x509:CN=ops")) {
+      RawHttpClient operator =
+          server.http().as("admin:secret").with("Content-Type", "application/json");
+      String session = operator.post("/sessions", "{}").json().path("token").asString();
+      RawHttpClient instances = operator.with("Quorate-Session", session);
+      for (String id : List.of("shared", "private")) {
+        instances.put("/services/billing/" + id + "/failure", "{\"port\":80,\"output\":\"down\"}");
+      }
+      server.http().as("team:pw").put("/znodes/team?acl=creator", "");
+      operator.put("/znodes/team/box?mode=container", "1");
+      var strangerOnly = new Acl(List.of(new Acl.Entry(Acl.READ, "ip", "192.0.2.1")));
+      server.member.submit(
+          new Command.SetPolicy(ZPath.of("/services/billing/private"), strangerOnly));
+
+      assertThat(operator.get(PARTIAL).text()).contains("(2 failing", "/team/box is a container");
+      assertThat(server.http().get(PARTIAL).text())
+          .contains("billing has no passing instance (1 failing")
+          .doesNotContain("container", "/team");
+    }
+  }
+
+  @Test
   void hiddenActuatorIsNotRevealed() {
     try (WebServer server =
         startWithBadClock(
