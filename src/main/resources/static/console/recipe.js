@@ -4,7 +4,7 @@ import { button, el, lasting, notice, since } from './dom.js';
 import { join, target, toHash } from './paths.js';
 import { redraw } from './redraw.js';
 import { confirmRelease } from './release.js';
-import { sessionLink } from './session-roles.js';
+import { sessionLink, withoutOutdatedHeartbeat } from './session-roles.js';
 import { table } from './table.js';
 
 const LOOK_AT = 30;
@@ -79,7 +79,7 @@ export class Recipe {
   /** Those that operators may see; nothing for others. */
   async #sessions() {
     try {
-      return (await this.#client.read('sessions?limit=10000')).document.sessions;
+      return (await this.#client.read('sessions?limit=10000')).document.sessions.map(withoutOutdatedHeartbeat);
     } catch {
       return [];
     }
@@ -112,7 +112,8 @@ export class Recipe {
   #why(holders, sessions) {
     const silent = holders.find(({ session }) => isSilent(sessions.get(session)));
     return el('p', { class: silent ? 'why bad' : 'why' }, silent
-      ? `${silent.owner || 'The holder'} holds the lock but is not sending heartbeats. The lock is freed when its session expires or when you release it.`
+      ? `${silent.owner || 'The holder'} holds the lock but has stopped sending heartbeats to this member. `
+        + 'Unless it has moved to another member, its session soon expires, which frees the lock.'
       : holders.length === 1 ? [`${holders[0].owner || 'An unnamed client'} has held the lock for `, lasting(holders[0].sinceMs),
         '. Waiters are blocked until it releases the lock or loses its session.'] : 'Waiters are blocked until a holder releases the lock or loses its session.');
   }

@@ -79,6 +79,18 @@ export function describeLoss({ kind, path, owner, waiterCount }) {
 }
 
 /**
+ * Drops a heartbeat that is older than the timeout. The session is still open, so its client has moved to another member.
+ *
+ * @template {{heard?: string, timeoutMs: number}} Session
+ * @param {Session} session
+ * @return {Session}
+ */
+export function withoutOutdatedHeartbeat(session) {
+  const isOutdated = session.heard !== undefined && Date.now() - Date.parse(session.heard) > session.timeoutMs;
+  return isOutdated ? { ...session, heard: undefined } : session;
+}
+
+/**
  * Renders the name of a holder or a member. For an operator, it links to the session.
  *
  * @param {import('./client.js').Client} client

@@ -7,7 +7,7 @@ import { button, dialog, el, notice, onSubmit, put, since, span } from './dom.js
 import { every } from './every.js';
 import { listReadable } from './held.js';
 import { redraw } from './redraw.js';
-import { describeLoss, describeRole, rolesBySession } from './session-roles.js';
+import { describeLoss, describeRole, rolesBySession, withoutOutdatedHeartbeat } from './session-roles.js';
 import { card, pathLink, refusal, table } from './table.js';
 
 const LOOK_EVERY_MS = 5_000;
@@ -80,7 +80,7 @@ function row(client, session, roles, members, again) {
     session.address
       ? [el('bdi', {}, session.address), el('span', { class: 'quiet' }, ` ${session.door}`)]
       : el('span', { class: 'quiet' }, `on member ${session.member}`),
-    lastHeartbeat(session, members),
+    lastHeartbeat(withoutOutdatedHeartbeat(session), members),
     span(session.timeoutMs),
     shown,
     button('Close', () => endSession(client, session, again), { class: 'small danger' }),
@@ -92,7 +92,7 @@ function lastHeartbeat({ id, heard, member, timeoutMs }, members) {
   const isRecent = heard && Date.now() - Date.parse(heard) < timeoutMs / 2;
   const href = !isRecent && consoleOf(members.find((each) => each.id === member), `#sessions?${id}`);
   return href ? el('a', { class: 'session-link', href }, `see member ${member}`)
-    : heard ? since(Date.parse(heard)) : el('span', { class: 'quiet', title: 'This member has received no heartbeat from the client since it started.' }, 'unknown');
+    : heard ? since(Date.parse(heard)) : el('span', { class: 'quiet', title: 'This member has received no heartbeat from the client within the session timeout.' }, 'unknown');
 }
 
 async function readEphemerals(client, id) {

@@ -141,6 +141,35 @@ class ConsoleTroubleIT extends ConsoleTestBase {
   }
 
   @Test
+  void holderThatMovedToAnotherMemberIsNotShownAsSilent() throws Exception {
+    String id = contend("/jam/moved", "exclusive").path("id").asString();
+    open("#query");
+    // A member keeps its last contact with a client that has failed over.
+    stubFetch(
+        "url.pathname === '/sessions'",
+        """
+        Response.json({total: 1, ended: [], sessions: [{id: '%s', member: 0, timeoutMs: 600_000, ephemerals: 1,
+          door: 'http', address: '10.0.0.7', heard: window.heard}]})"""
+            .formatted(id));
+
+    browser.run(
+        "window.heard = new Date(Date.now() - 7_500_000).toISOString(); location.hash = '#/jam/moved';");
+
+    awaitText(".recipe", "10.0.0.7");
+    assertThat(text(".recipe")).contains("cashier-7 has held the lock").doesNotContain("2 h ago");
+
+    browser.run("location.hash = '#sessions';");
+
+    awaitText("#open-sessions", id);
+    assertThat(text("#open-sessions")).contains("unknown").doesNotContain("2 h ago");
+
+    browser.run(
+        "window.heard = new Date(Date.now() - 400_000).toISOString(); location.hash = '#/jam/moved';");
+
+    awaitText(".why.bad", "cashier-7 holds the lock but has stopped sending heartbeats to this");
+  }
+
+  @Test
   void deniedZnodeShowsTheReason() throws Exception {
     put("/jam/vault", "1");
     String acl = "[{\"scheme\":\"world\",\"id\":\"anyone\",\"perms\":[\"write\"]}]";
