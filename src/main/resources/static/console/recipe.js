@@ -168,12 +168,17 @@ export class Recipe {
 }
 
 /** Deletes the place of a client in a lock or group: it loses the place, and the next client is told. */
-export function releaseButton(client, line, { place, owner }) {
+export function releaseButton(client, line, { place, owner, fence }) {
   const path = join(line, place);
   return button('Release', async () => {
     try {
       const { document } = await client.read(target(path, { view: 'node', reveal: 'false' }));
-      confirmRelease(client, line, owner, document);
+      // A recreated lock reuses the names of its lock nodes.
+      if (fence && BigInt(fence) !== BigInt(document.stat.czxid)) {
+        notice('Already released', 'bad');
+      } else {
+        confirmRelease(client, line, owner, document);
+      }
     } catch (failure) {
       notice(failure.status === 404 ? 'Already released' : failure.message, 'bad');
     }

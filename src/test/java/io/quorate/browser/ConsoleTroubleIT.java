@@ -67,6 +67,20 @@ class ConsoleTroubleIT extends ConsoleTestBase {
   }
 
   @Test
+  void releaseSparesAnotherClientsLockNodeOfTheSameName() throws Exception {
+    contend("/jam/reused", "exclusive");
+    open("#locks");
+    awaitText("#locks", "/jam/reusedcashier-7");
+    stubFetch(
+        "url.searchParams.get('view') === 'node'",
+        "Response.json({path: '/jam/reused/x', stat: {czxid: 1e9, mzxid: 1e9, version: 0}})");
+
+    browser.click("#locks [aria-label='Release cashier-7']");
+
+    awaitText(".notice", "Already released");
+  }
+
+  @Test
   void locksShowTheLocalStateWithoutAQuorum() throws Exception {
     contend("/jam/gate", "exclusive");
     open("#query");
