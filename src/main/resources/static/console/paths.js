@@ -63,6 +63,17 @@ export function tidy(typed) {
 }
 
 /**
+ * Rejects the invisible spaces of a pasted path, with which a write would go to a sibling of the intended znode.
+ *
+ * @param {string} typed
+ */
+export function rejectOuterSpaces(typed) {
+  if (/^\s+[^\s/]|\s$/.test(typed)) {
+    throw new Error('The path starts or ends with a space. Remove it, or add a / at that end if it is part of the name.');
+  }
+}
+
+/**
  * Returns a path for display, with `␣` for the spaces at the ends of a name.
  *
  * @param {string} path

@@ -4,7 +4,7 @@ import { asCommands, quorate } from './commands.js';
 import { button, dialog, el, notice, put } from './dom.js';
 import { asZnodes, droppedFiles, isHidden, selectedFiles } from './directory.js';
 import { hasRecipeState, isInUse, pathsInUse } from './in-use.js';
-import { lineage, nameOf, parentOf, tidy, toHash } from './paths.js';
+import { lineage, nameOf, parentOf, rejectOuterSpaces, tidy, toHash } from './paths.js';
 import { MAX_SHOWN, planOf, warningLines } from './planned.js';
 import { currentSubtree, FOLDER_TYPE, reconcile, requireReadable } from './reconcile.js';
 import { before, errorMessage, goBack, valueAt } from './restore.js';
@@ -48,6 +48,7 @@ export function rollOut(client, root) {
       }
       plan.replaceChildren(el('p', { class: 'quiet' }, 'Comparing…'));
       try {
+        rejectOuterSpaces(to.value);
         const compared = await compare(client, wider.checked('txn'), found, tidy(to.value), isDeleting.checked);
         if (request === requests) {
           ({ changes, transaction } = compared);

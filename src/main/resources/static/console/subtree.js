@@ -6,7 +6,7 @@ import { button, dialog, el, notice, onSubmit, put } from './dom.js';
 import { readExportFile } from './export-file.js';
 import { download } from './files.js';
 import { planImport, writeImport } from './import-plan.js';
-import { ROOT, nameOf, toHash, withVisibleSpaces } from './paths.js';
+import { ROOT, nameOf, rejectOuterSpaces, toHash, withVisibleSpaces } from './paths.js';
 import { warningLines } from './planned.js';
 import { secretPaths } from './secrets.js';
 import { asPreviewed } from './transaction.js';
@@ -47,7 +47,7 @@ export function copySubtree(client, { path }, isMove) {
     const plan = el('p', { class: 'quiet', 'aria-live': 'polite' }, 'Runs as one transaction.');
     const wider = new WiderAccessChoice(form, () => commands.refresh());
     const press = el('button', { type: 'submit', class: 'primary', id: 'copy-now' }, verb);
-    const destination = () => to.value.trimStart();
+    const destination = () => to.value.trimStart().replace(/(?<=\s)\/$/, '');
     const request = (isDryRun) => ({
       headers: { 'Content-Type': 'application/json' },
       body: JSON.stringify({ from: path, to: destination(), ...(isMove && { move: true }), ...(isDryRun && { dryRun: true, gains: true }) }),
@@ -64,6 +64,7 @@ export function copySubtree(client, { path }, isMove) {
         return;
       }
       try {
+        rejectOuterSpaces(to.value);
         const { document, headers } = await client.write('POST', 'copy', request(true));
         if (number === asked) {
           shownEtag = headers.get('ETag');
@@ -98,6 +99,7 @@ export function copySubtree(client, { path }, isMove) {
       press.disabled = true;
       line.hidden = true;
       try {
+        rejectOuterSpaces(to.value);
         // The destination may have been typed after the last preview.
         const { document: dryRun } = await client.write('POST', wider.ifPermitted('copy'), request(true));
         const { document } = await client.write('POST', wider.afterDryRun('copy', dryRun), asPreviewed(request(false), shownEtag));

@@ -5,7 +5,7 @@ import { asCommands } from '../commands.js';
 import { button, dialog, el, notice, put } from '../dom.js';
 import { dropDraft, fieldsOf, keepFields } from '../drafts.js';
 import { attempt } from '../keys/editor.js';
-import { tidy } from '../paths.js';
+import { rejectOuterSpaces, tidy } from '../paths.js';
 import { faultIn } from '../syntax.js';
 import { reportOf } from './report.js';
 import { bodyOf, nameOf, putRules, resourceOf } from './requests.js';
@@ -98,9 +98,8 @@ export function editRules(client, existing, onSaved) {
       commands.refresh();
     };
     const wellFormedRules = async () => {
-      // A pasted space would leave the intended subtree without its rules, and its secrets unmasked.
-      if (!existing && kind.value === 'path' && /\s$/.test(name.value)) {
-        throw new Error('The path ends with a space. Remove it, or add a / if it is part of the name.');
+      if (!existing && kind.value === 'path') {
+        rejectOuterSpaces(name.value);
       }
       if (list.children.length === 0) {
         throw new Error('Add at least one rule. To remove all rules, close this dialog and use Delete.');

@@ -99,6 +99,22 @@ class ConsoleConfirmationIT extends ConsoleActionTestBase {
   }
 
   @Test
+  void destinationEndsWithASpaceOnlyIfASlashFollows() throws Exception {
+    put("/pasted/from", "1");
+    select("/pasted/from");
+    browser.click("#move");
+
+    type("#copy-to", "/pasted/to ");
+    awaitText("dialog", "ends with a space");
+    type("#copy-to", "/pasted/to /");
+    awaitText("dialog", "1 znode");
+    browser.click("#copy-now");
+
+    browser.await("!document.querySelector('dialog')");
+    assertThat(exists("/pasted/to%20")).isTrue();
+  }
+
+  @Test
   void outdatedMoveGetsANewPreview() throws Exception {
     put("/moved/a", "1");
     select("/moved");

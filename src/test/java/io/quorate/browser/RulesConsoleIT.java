@@ -211,7 +211,7 @@ class RulesConsoleIT extends ConsoleTestBase {
     click("#rule-add");
     type("#rule-scope", "/ruled ");
     click("#rule-save");
-    awaitText("dialog .problem", "The path ends with a space");
+    awaitText("dialog .problem", "ends with a space");
     type("#rule-scope", "/ruled");
     type("[name=match]", "*.yml");
     browser.run("document.querySelector('[name=format]').value = 'yaml';");
