@@ -49,6 +49,7 @@
     <commons-io.version>2.22.0</commons-io.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
     <commons-text.version>1.15.0</commons-text.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <picocli.version>4.7.7</picocli.version>
     <oauth2-oidc-sdk.version>11.39</oauth2-oidc-sdk.version>
     <vertx.version>5.2.3</vertx.version>
@@ -476,6 +477,12 @@
       <groupId>io.github.java-diff-utils</groupId>
       <artifactId>java-diff-utils</artifactId>
       <version>${java-diff-utils.version}</version>
+    </dependency>
+    <!-- Encodes certificates, CRLs and keys. It is not registered as a provider: the JDK signs. -->
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+      <version>${bouncycastle.version}</version>
     </dependency>
     <!-- Suggests the key for a misspelt one. -->
     <dependency>

@@ -68,7 +68,8 @@ enum Launcher {
                 entry ->
                     !entry.endsWith(".jar")
                         || entry.matches(
-                            ".*/(picocli|jackson|hash4j|commons-io|java-diff-utils|tink|quorate)[^/]*"))
+                            ".*/(picocli|jackson|hash4j|commons-io|java-diff-utils|tink|quorate"
+                                + "|bcpkix|bcprov|bcutil)[^/]*"))
             .map(entry -> Path.of(entry).toUri().toString())
             .collect(Collectors.joining(" ")));
     return manifest;
