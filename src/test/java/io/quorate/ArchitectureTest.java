@@ -91,8 +91,8 @@ class ArchitectureTest {
           "client",
           "config",
           "security.logging",
-          "security.tls",
           "storage.files",
+          "security.tls",
           "storage.encryption",
           "state.tree",
           "state.bytes",
@@ -401,6 +401,7 @@ class ArchitectureTest {
     assertConfined("com.google.re2j..", "io.quorate.server.rules");
     assertConfined("com.google.crypto.tink..", "io.quorate.storage.encryption..");
     assertConfined("org.apache.commons.io..", "io.quorate.storage.files");
+    assertConfined("org.bouncycastle..", "io.quorate.security.tls", "io.quorate.cli.init");
     assertConfined("picocli..", "io.quorate.cli..");
     // The Java client is also released as a separate artefact.
     assertConfined("io.quorate.client..", "io.quorate.client..", "io.quorate.cli..");

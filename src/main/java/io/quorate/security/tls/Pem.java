@@ -1,10 +1,9 @@
 package io.quorate.security.tls;
 
+import io.quorate.storage.files.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.BufferUnderflowException;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -13,11 +12,11 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.ECPrivateKey;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -27,9 +26,9 @@ public final class Pem {
   private static final Pattern BLOCK =
       Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \\1-----", Pattern.DOTALL);
 
-  /** A line that starts with {@code #}, possibly after a byte order mark. */
+  /** A line whose first visible ASCII character is {@code #}. */
   private static final Pattern COMMENT =
-      Pattern.compile("^[ \\t\\xef\\xbb\\xbf\\xfe\\xff]*#.*", Pattern.MULTILINE);
+      Pattern.compile("^[^!-~\\n]*#.*", Pattern.MULTILINE | Pattern.UNIX_LINES);
 
   private static final Pattern CRL_BOUNDARY = Pattern.compile("(BEGIN|END).{1,2}X509.{1,2}CRL");
 
@@ -44,17 +43,12 @@ public final class Pem {
   /** The header that OpenSSL writes for an encrypted key. */
   private static final String ENCRYPTED = "Proc-Type: 4,ENCRYPTED";
 
-  /** DER-encoded PKCS#8 algorithm identifiers, with tags (RFC 8017, A.1; RFC 5480, 2.1.1). */
-  private static final byte[] RSA =
-      HexFormat.of().parseHex("06092a864886f70d010101" + "0500"); // NULL parameters
+  private static final String BINARY_FILE =
+      "is a binary file, not PEM; convert a Java or Windows key store with: openssl pkcs12"
+          + " -in STORE -nodes -out NEW; for JKS, first run: keytool -importkeystore"
+          + " -srckeystore OLD -destkeystore STORE -deststoretype pkcs12";
 
-  private static final byte[] EC = HexFormat.of().parseHex("06072a8648ce3d0201");
-
-  private static final int INTEGER = 0x02;
-  private static final int OCTET_STRING = 0x04;
-  private static final int SEQUENCE = 0x30;
-  private static final int CURVE = 0xa0;
-  private static final int PUBLIC_KEY = 0xa1;
+  private static final int DER_SEQUENCE = 0x30;
 
   private Pem() {}
 
@@ -131,17 +125,28 @@ public final class Pem {
   }
 
   /**
-   * Matches the PEM blocks of a file. PEM is ASCII, so removing zero bytes makes UTF-16 readable
-   * too. Text that passed through an environment variable or JSON may have {@code \\n} for each
-   * line break. A block that is commented out is skipped, as in OpenSSL.
+   * Matches the PEM blocks of a file. Text that passed through an environment variable or JSON may
+   * have {@code \\n} for each line break. A block that is commented out is skipped, as in OpenSSL.
    */
-  private static Matcher blocks(byte[] pem) {
-    String text =
-        new String(pem, StandardCharsets.ISO_8859_1)
-            .replace("\0", "")
-            .replace("\\r", "")
-            .replace("\\n", "\n");
+  private static Matcher blocks(byte[] pem) throws IOException {
+    String text = decode(pem).replace("\\r", "").replace("\\n", "\n");
     return BLOCK.matcher(COMMENT.matcher(text).replaceAll(""));
+  }
+
+  private static String decode(byte[] pem) throws IOException {
+    String text;
+    try {
+      text = TextFile.readAscii(new ByteArrayInputStream(pem));
+    } catch (IOException e) {
+      throw new IOException(
+          isBinary(pem) ? BINARY_FILE : "has an unsupported encoding: " + e.getMessage(), e);
+    }
+    // An ASCII block that was appended to UTF-16 decodes as other characters, and would be skipped.
+    String bytes = new String(pem, StandardCharsets.ISO_8859_1);
+    if (bytes.contains("\0") && bytes.contains("-----BEGIN")) {
+      throw new IOException("has both UTF-16 and UTF-8 text; save each part as UTF-8");
+    }
+    return text;
   }
 
   /**
@@ -163,7 +168,7 @@ public final class Pem {
         try {
           return KeyFactory.getInstance(algorithm)
               .generatePrivate(new PKCS8EncodedKeySpec(pkcs8(label, der(block))));
-        } catch (InvalidKeySpecException | BufferUnderflowException | IllegalArgumentException e) {
+        } catch (InvalidKeySpecException | IllegalArgumentException e) {
           throw new IOException("has no " + algorithm + " key, which the certificate requires", e);
         } catch (GeneralSecurityException e) {
           throw new IOException("has a key that cannot be read: " + e.getMessage(), e);
@@ -173,99 +178,30 @@ public final class Pem {
     throw missingBlock("private key", "PRIVATE KEY", pem);
   }
 
-  /**
-   * Creates the error for a missing block. Recognizes binary key stores: Java's JKS, which starts
-   * with 0xFEED, and PKCS#12, which Windows uses.
-   */
   private static IOException missingBlock(String description, String label, byte[] pem) {
-    boolean isKeyStore =
-        pem.length > 1 && (pem[0] == SEQUENCE || pem[0] == (byte) 0xfe && pem[1] == (byte) 0xed);
     return new IOException(
-        isKeyStore
-            ? "is a binary file, not PEM; convert a Java or Windows key store with: openssl pkcs12"
-                + " -in STORE -nodes -out NEW; for JKS, first run: keytool -importkeystore"
-                + " -srckeystore OLD -destkeystore STORE -deststoretype pkcs12"
+        isBinary(pem)
+            ? BINARY_FILE
             : "has no %s; expected a block that starts with -----BEGIN %s-----"
                 .formatted(description, label));
   }
 
-  /** Wraps a PKCS#1 or SEC 1 key in PKCS#8 by adding its algorithm (RFC 5208, section 5). */
-  private static byte[] pkcs8(String label, byte[] key) throws IOException {
-    byte[] algorithm;
-    switch (label) {
-      case "PRIVATE KEY" -> {
-        return key;
-      }
-      case "RSA PRIVATE KEY" -> algorithm = RSA;
-      case "EC PRIVATE KEY" -> algorithm = concat(EC, curve(key));
+  /** Recognizes DER, such as Windows' PKCS#12, and Java's JKS, which starts with 0xFEED. */
+  private static boolean isBinary(byte[] file) {
+    return file.length > 1
+        && (file[0] == DER_SEQUENCE || (file[0] == (byte) 0xfe && file[1] == (byte) 0xed));
+  }
+
+  private static byte[] pkcs8(String label, byte[] key)
+      throws IOException, InvalidKeySpecException {
+    return switch (label) {
+      case "PRIVATE KEY" -> key;
+      case "RSA PRIVATE KEY" -> Pkcs8.fromPkcs1(key);
+      case "EC PRIVATE KEY" -> Pkcs8.fromSec1(key);
       default ->
           throw new IOException(
               "has a key of the unsupported type " + label + "; use an RSA or EC key");
-    }
-    return privateKeyInfo(algorithm, key);
-  }
-
-  private static byte[] privateKeyInfo(byte[] algorithm, byte[] key) {
-    return encodeElement(
-        SEQUENCE,
-        concat(
-            encodeElement(INTEGER, new byte[] {0}),
-            encodeElement(SEQUENCE, algorithm),
-            encodeElement(OCTET_STRING, key)));
-  }
-
-  /**
-   * Extracts the curve OID, which follows the version and the private key (RFC 5915, section 3).
-   */
-  private static byte[] curve(byte[] key) throws IOException {
-    ByteBuffer parts = readElement(ByteBuffer.wrap(key));
-    readElement(parts);
-    readElement(parts);
-    if (!parts.hasRemaining() || (parts.get(parts.position()) & 0xff) != CURVE) {
-      throw new IOException("has an EC key that does not name its curve");
-    }
-    return remaining(readElement(parts));
-  }
-
-  private static byte[] remaining(ByteBuffer in) {
-    byte[] bytes = new byte[in.remaining()];
-    in.get(bytes);
-    return bytes;
-  }
-
-  /** Reads one DER element from {@code in} and returns its contents. */
-  private static ByteBuffer readElement(ByteBuffer in) {
-    in.get(); // skip the tag
-    int length = in.get() & 0xff;
-    if (length > 0x7f) {
-      int bytes = length & 0x7f;
-      length = 0;
-      for (int i = 0; i < bytes; i++) {
-        length = length << 8 | in.get() & 0xff;
-      }
-    }
-    ByteBuffer contents = in.duplicate().limit(in.position() + length);
-    in.position(contents.limit());
-    return contents;
-  }
-
-  private static byte[] encodeElement(int tag, byte[] contents) {
-    int length = contents.length;
-    byte[] head =
-        length < 0x80
-            ? new byte[] {(byte) tag, (byte) length}
-            : length < 0x100
-                ? new byte[] {(byte) tag, (byte) 0x81, (byte) length}
-                : new byte[] {(byte) tag, (byte) 0x82, (byte) (length >> 8), (byte) length};
-    return concat(head, contents);
-  }
-
-  private static byte[] concat(byte[]... parts) {
-    var joined = new ByteArrayOutputStream();
-    for (byte[] part : parts) {
-      joined.writeBytes(part);
-    }
-    return joined.toByteArray();
+    };
   }
 
   /** Encodes the leaf certificate. */
@@ -277,24 +213,12 @@ public final class Pem {
     }
   }
 
-  /**
-   * Encodes an EC key in PKCS#8 with its public point, as OpenSSL does. The JDK omits that optional
-   * field (RFC 5915, section 3), without which Rust's ring rejects the key.
-   */
-  public static String encodeEcKey(CertificateChainAndKey credentials) {
-    ByteBuffer publicKeyInfo =
-        readElement(ByteBuffer.wrap(credentials.chain().getFirst().getPublicKey().getEncoded()));
-    byte[] algorithm = remaining(readElement(publicKeyInfo));
-    ByteBuffer privateKeyInfo = readElement(ByteBuffer.wrap(credentials.key().getEncoded()));
-    readElement(privateKeyInfo); // version
-    readElement(privateKeyInfo); // algorithm
-    ByteBuffer ecKey = readElement(readElement(privateKeyInfo));
-    byte[] version = encodeElement(INTEGER, remaining(readElement(ecKey)));
-    byte[] scalar = encodeElement(OCTET_STRING, remaining(readElement(ecKey)));
-    byte[] point = encodeElement(PUBLIC_KEY, remaining(publicKeyInfo));
+  /** Encodes an EC key in PKCS#8. */
+  public static String encodeEcKey(CertificateChainAndKey credentials) throws IOException {
     return encode(
         "PRIVATE KEY",
-        privateKeyInfo(algorithm, encodeElement(SEQUENCE, concat(version, scalar, point))));
+        Pkcs8.withPublicPoint(
+            (ECPrivateKey) credentials.key(), credentials.chain().getFirst().getPublicKey()));
   }
 
   /**

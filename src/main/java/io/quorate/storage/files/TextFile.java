@@ -25,12 +25,19 @@ import org.jspecify.annotations.Nullable;
  * <p>Buffers one line at a time, regardless of the file's size. Not thread-safe.
  */
 public final class TextFile implements Closeable {
+  /** Replaces malformed bytes, so that {@link ValidatingReader} rejects them. */
+  private static final String REJECTED = "\0";
+
   private final LineNumberReader lines;
 
   /**
    * @param in closed by {@link #close}
    */
   public TextFile(InputStream in) throws IOException {
+    this(in, REJECTED);
+  }
+
+  private TextFile(InputStream in, String malformedReplacement) throws IOException {
     BOMInputStream content =
         BOMInputStream.builder()
             .setInputStream(in)
@@ -38,7 +45,7 @@ public final class TextFile implements Closeable {
             .get();
     Charset charset =
         content.hasBOM() ? Charset.forName(content.getBOMCharsetName()) : StandardCharsets.UTF_8;
-    lines = new LineNumberReader(new ValidatingReader(content, charset));
+    lines = new LineNumberReader(new ValidatingReader(content, charset, malformedReplacement));
   }
 
   public static TextFile open(Path file) throws IOException {
@@ -61,6 +68,14 @@ public final class TextFile implements Closeable {
   /** Reads a small input, and joins its lines with LF. Does not close {@code in}. */
   public static String read(InputStream in) throws IOException {
     return String.join("\n", new TextFile(in).remainingLines());
+  }
+
+  /**
+   * Like {@link #read}, for a format such as PEM, whose data is ASCII and whose comments may be in
+   * any 8-bit encoding. Malformed bytes become U+FFFD; NUL is still rejected.
+   */
+  public static String readAscii(InputStream in) throws IOException {
+    return String.join("\n", new TextFile(in, "\ufffd").remainingLines());
   }
 
   private List<String> remainingLines() throws IOException {
@@ -104,11 +119,14 @@ public final class TextFile implements Closeable {
     private final Charset charset;
     private boolean isAtInvalidByte;
 
-    ValidatingReader(InputStream in, Charset charset) {
+    ValidatingReader(InputStream in, Charset charset, String malformedReplacement) {
       this.decoded =
           new InputStreamReader(
               in,
-              charset.newDecoder().onMalformedInput(CodingErrorAction.REPLACE).replaceWith("\0"));
+              charset
+                  .newDecoder()
+                  .onMalformedInput(CodingErrorAction.REPLACE)
+                  .replaceWith(malformedReplacement));
       this.charset = charset;
     }
 
