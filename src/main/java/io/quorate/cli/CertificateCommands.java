@@ -15,7 +15,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -41,8 +40,6 @@ import picocli.CommandLine.Parameters;
       "Do not copy the CA's private key, authority.key, to any member."
     })
 final class CertificateCommands extends CliCommand {
-  private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_*-]+(\\.[A-Za-z0-9_-]+)*");
-
   @Parameters(
       paramLabel = "DIRECTORY",
       description = "Directory for the certificates and private keys.")
@@ -68,7 +65,7 @@ final class CertificateCommands extends CliCommand {
   public Integer call() {
     for (String member : members) {
       for (String host : member.split(",", -1)) {
-        if (!HOST.matcher(host).matches() && !CertificateAuthority.IP.matcher(host).matches()) {
+        if (!CertificateAuthority.isValidHost(host)) {
           throw CliException.failed("\"" + host + "\" is not a valid host name or IP address");
         }
       }
@@ -102,7 +99,7 @@ final class CertificateCommands extends CliCommand {
     if (Files.exists(directory.resolve(CertificateAuthority.NAME + ".crt"))) {
       return CertificateAuthority.read(directory);
     }
-    CertificateAuthority ca = CertificateAuthority.create(directory);
+    CertificateAuthority ca = CertificateAuthority.create();
     write(ca.credentials(), CertificateAuthority.NAME);
     return ca;
   }

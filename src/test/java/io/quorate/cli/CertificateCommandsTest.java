@@ -65,8 +65,7 @@ class CertificateCommandsTest {
     X509Certificate client = read("web.crt");
     client.verify(ca.getPublicKey());
     assertThat(client.getIssuerX500Principal()).isEqualTo(ca.getSubjectX500Principal());
-    X509Certificate otherCa =
-        CertificateAuthority.create(directory).credentials().chain().getFirst();
+    X509Certificate otherCa = CertificateAuthority.create().credentials().chain().getFirst();
     assertThat(otherCa.getSubjectX500Principal()).isNotEqualTo(ca.getSubjectX500Principal());
     assertThat(client.getSubjectX500Principal().getName()).isEqualTo("CN=web");
     assertThat(client.getExtendedKeyUsage()).containsExactly("1.3.6.1.5.5.7.3.2");
@@ -127,6 +126,10 @@ class CertificateCommandsTest {
         List.of(
             List.of("--member", "node1,../node2"),
             List.of("--member", ""),
+            List.of("--member", "node_1"),
+            List.of("--member", "no*de.example"),
+            List.of("--member", "10.0.0.256"),
+            List.of("--member", "1:2"),
             List.of("--client", "web,O=Admins"),
             List.of("--client", "authority"),
             List.of("--client", "a/b"))) {

@@ -130,7 +130,7 @@ record CaFolder(
 
   private static CertificateAuthority createCa(Path folder, String name, PendingFiles pending)
       throws IOException {
-    CertificateAuthority ca = CertificateAuthority.create(PendingFiles.writableAncestor(folder));
+    CertificateAuthority ca = CertificateAuthority.create();
     pending.addCredentials(folder, name, ca.credentials());
     return ca;
   }

@@ -5,32 +5,23 @@ import io.quorate.security.tls.CertificateChainAndKey;
 import io.quorate.security.tls.Pem;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
-import java.security.PrivateKey;
 import java.security.cert.Certificate;
 import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
-/**
- * A private CA. The JDK's {@code keytool} generates the P-256 keys and signs the certificates.
- *
- * @param tempDirectory holds an encrypted key store while keytool runs
- */
-public record CertificateAuthority(CertificateChainAndKey credentials, Path tempDirectory) {
+/** A private CA. */
+public record CertificateAuthority(CertificateChainAndKey credentials) {
   /** The name of the CA's files, without the extension. */
   public static final String NAME = "authority";
 
@@ -44,15 +35,21 @@ public record CertificateAuthority(CertificateChainAndKey credentials, Path temp
   public static final Pattern IP =
       Pattern.compile("\\d+\\.\\d+\\.\\d+\\.\\d+|[0-9a-fA-F:]*:[0-9a-fA-F:]*");
 
-  private static final String PASSWORD_VARIABLE = "QUORATE_STORE_PASSWORD";
-  private static final String ISSUED_ALIAS = "issued";
+  /** A DNS name, possibly with a wildcard (RFC 5280, 4.2.1.6). */
+  private static final Pattern DNS_NAME =
+      Pattern.compile("(\\*\\.)?[A-Za-z0-9][A-Za-z0-9-]*(\\.[A-Za-z0-9][A-Za-z0-9-]*)*");
 
-  public static CertificateAuthority create(Path tempDirectory) throws IOException {
-    List<String> extensions = List.of("bc:c=ca:true", "ku:c=keyCertSign,cRLSign");
+  /** Whether a certificate can name this host. */
+  public static boolean isValidHost(String host) {
+    return IP.matcher(host).matches()
+        ? X509Issuer.isIpAddress(host)
+        : DNS_NAME.matcher(host).matches();
+  }
+
+  public static CertificateAuthority create() throws IOException {
     // A TLS client presents its certificate to any server that trusts a CA of the issuer's name.
     String name = "Quorate authority " + UUID.randomUUID().toString().substring(0, 8);
-    return new CertificateAuthority(
-        generate(tempDirectory, Map.of(), name, MAX_VALIDITY_DAYS, extensions), tempDirectory);
+    return new CertificateAuthority(X509Issuer.ca(name, MAX_VALIDITY_DAYS));
   }
 
   /** Reads {@code authority.crt} and {@code authority.key}. */
@@ -66,8 +63,7 @@ public record CertificateAuthority(CertificateChainAndKey credentials, Path temp
     try {
       return new CertificateAuthority(
           CertificateChainAndKey.find(Pem.certificates(certificate), key)
-              .orElseThrow(() -> new IOException("has a key that does not match its certificate")),
-          directory);
+              .orElseThrow(() -> new IOException("has a key that does not match its certificate")));
     } catch (IOException | GeneralSecurityException e) {
       throw new IOException("the CA in " + directory + " " + e.getMessage(), e);
     }
@@ -111,49 +107,11 @@ public record CertificateAuthority(CertificateChainAndKey credentials, Path temp
 
   /** Issues a certificate for TLS servers and clients, whose subject is the first host. */
   public CertificateChainAndKey issueToMember(List<String> hosts, int days) throws IOException {
-    String names =
-        hosts.stream()
-            .map(host -> (IP.matcher(host).matches() ? "ip:" : "dns:") + host)
-            .collect(Collectors.joining(","));
-    return issue(hosts.getFirst(), days, List.of("san=" + names, "eku=serverAuth,clientAuth"));
+    return X509Issuer.leaf(this, hosts.getFirst(), hosts, days);
   }
 
   public CertificateChainAndKey issueToClient(String name, int days) throws IOException {
-    return issue(name, days, List.of("eku=clientAuth"));
-  }
-
-  private CertificateChainAndKey issue(String name, int days, List<String> extensions)
-      throws IOException {
-    return generate(tempDirectory, Map.of(NAME, credentials), name, days, extensions);
-  }
-
-  /**
-   * @param signer the CA by its alias; empty for a self-signed certificate
-   */
-  private static CertificateChainAndKey generate(
-      Path tempDirectory,
-      Map<String, CertificateChainAndKey> signer,
-      String name,
-      int days,
-      List<String> extensions)
-      throws IOException {
-    var arguments = new ArrayList<>(List.of("-dname", "CN=" + name, "-validity", "" + days));
-    signer.keySet().forEach(alias -> arguments.addAll(List.of("-signer", alias)));
-    extensions.forEach(extension -> arguments.addAll(List.of("-ext", extension)));
-    String password = UUID.randomUUID().toString();
-    Path file = Files.createTempFile(tempDirectory, "store", ".p12");
-    try {
-      Files.write(file, pkcs12(signer, password));
-      runKeytool(file, password, arguments);
-      KeyStore store = KeyStore.getInstance(file.toFile(), password.toCharArray());
-      return new CertificateChainAndKey(
-          (PrivateKey) store.getKey(ISSUED_ALIAS, password.toCharArray()),
-          List.of((X509Certificate) store.getCertificate(ISSUED_ALIAS)));
-    } catch (GeneralSecurityException e) {
-      throw new IOException("cannot create the certificate: " + e.getMessage(), e);
-    } finally {
-      Files.deleteIfExists(file);
-    }
+    return X509Issuer.leaf(this, name, List.of(), days);
   }
 
   /** Encodes a PKCS #12 key store with these entries by alias. */
@@ -174,29 +132,6 @@ public record CertificateAuthority(CertificateChainAndKey credentials, Path temp
       return out.toByteArray();
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot create the key store: " + e.getMessage(), e);
-    }
-  }
-
-  private static void runKeytool(Path store, String password, List<String> arguments)
-      throws IOException {
-    var command = new ArrayList<String>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
-    command.addAll(List.of("-J-XX:TieredStopAtLevel=1", "-genkeypair", "-alias", ISSUED_ALIAS));
-    command.addAll(List.of("-keyalg", "EC", "-groupname", "secp256r1", "-storetype", "PKCS12"));
-    command.addAll(List.of("-keystore", store.toString(), "-storepass:env", PASSWORD_VARIABLE));
-    command.addAll(List.of("-startdate", "-2H")); // a member's clock may be behind this one
-    command.addAll(arguments);
-    var builder = new ProcessBuilder(command).redirectErrorStream(true);
-    builder.environment().put(PASSWORD_VARIABLE, password);
-    Process process = builder.start();
-    try (InputStream out = process.getInputStream()) {
-      String output = new String(out.readAllBytes(), StandardCharsets.UTF_8);
-      if (process.waitFor() != 0) {
-        throw new IOException("keytool failed to create the certificate: " + output.strip());
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted", e);
     }
   }
 }

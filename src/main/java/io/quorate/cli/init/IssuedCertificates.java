@@ -84,7 +84,7 @@ final class IssuedCertificates {
             certificate ->
                 Duration.between(
                     certificate.getNotBefore().toInstant(), certificate.getNotAfter().toInstant()))
-        .map(validity -> validity.plusHours(12).toDays()) // keytool counts days in local time
+        .map(validity -> validity.plusHours(12).toDays()) // earlier releases counted local days
         .map(days -> Math.clamp(days, 1, CertificateAuthority.MAX_VALIDITY_DAYS));
   }
 

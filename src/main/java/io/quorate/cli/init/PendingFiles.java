@@ -28,8 +28,8 @@ final class PendingFiles {
   private final Map<Path, byte[]> files = new LinkedHashMap<>();
   private final List<Path> deletions = new ArrayList<>();
 
-  /** Returns {@code directory} or its nearest existing ancestor, which must be writable. */
-  static Path writableAncestor(Path directory) throws IOException {
+  /** Fails unless {@code directory} or its nearest existing ancestor is writable. */
+  private static void checkWritable(Path directory) throws IOException {
     Path existing = directory.toAbsolutePath();
     while (!Files.exists(existing)) {
       existing = parent(existing);
@@ -40,12 +40,11 @@ final class PendingFiles {
     if (!Files.isWritable(existing)) {
       throw new AccessDeniedException(existing.toString());
     }
-    return existing;
   }
 
   void add(Path file, byte[] contents) throws IOException {
     if (!Files.isReadable(file) || !Arrays.equals(Files.readAllBytes(file), contents)) {
-      writableAncestor(parent(file));
+      checkWritable(parent(file));
       files.put(file, contents);
     }
   }

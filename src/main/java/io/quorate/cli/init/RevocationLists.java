@@ -58,7 +58,7 @@ final class RevocationLists {
     copies.forEach(crl -> entries.putAll(entries(crl)));
     Optional<X509CRL> complete =
         copies.stream().filter(crl -> entries(crl).size() == entries.size()).findFirst();
-    return complete.isPresent() ? complete.get() : CrlEncoder.sign(ca, entries);
+    return complete.isPresent() ? complete.get() : X509Issuer.crl(ca, entries);
   }
 
   private static Map<BigInteger, Instant> entries(X509CRL crl) {
