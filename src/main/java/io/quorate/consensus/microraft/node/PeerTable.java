@@ -59,7 +59,7 @@ public final class PeerTable {
   private final RaftContext context;
   private final Supplier<List<Member>> pendingMembers;
   private final AddressBook addressBook;
-  private final NewerMemberLists newerMemberLists;
+  private final RejoinRoutes rejoinRoutes;
   private final LeaderLinkMonitor leaderLink = new LeaderLinkMonitor();
 
   /** The address that this process has bound. A change takes effect at the next start. */
@@ -103,7 +103,7 @@ public final class PeerTable {
     localAddress = addressBook.localAddress(context.config()).orElse("");
     this.context = context;
     this.pendingMembers = pendingMembers;
-    newerMemberLists = new NewerMemberLists(context);
+    rejoinRoutes = new RejoinRoutes(context);
   }
 
   /** Returns a map that evicts its least recently used entry above {@code maxSize} entries. */
@@ -191,9 +191,9 @@ public final class PeerTable {
 
   /**
    * Returns the address of each peer by ID. In order of precedence, it comes from the static
-   * configuration, a {@linkplain NewerMemberLists newer member list}, the Raft configuration, a
-   * pending addition, or the peer's own {@code Hello}. An {@link AddressChange} overrides the
-   * addresses that it replaces.
+   * configuration, a {@linkplain RejoinRoutes newer member list}, the Raft configuration, a pending
+   * addition, or the peer's own {@code Hello}. An {@link AddressChange} overrides the addresses
+   * that it replaces.
    */
   public Map<Integer, String> routes() {
     Map<Integer, String> routes = new TreeMap<>();
@@ -216,7 +216,7 @@ public final class PeerTable {
       }
     } else {
       addRoutes(routes, members.getMembers());
-      for (PeerFrame.Hello hello : newerMemberLists.select(latestHellos())) {
+      for (PeerFrame.Hello hello : rejoinRoutes.select(latestHellos())) {
         addRoutesOfNewerList(routes, hello);
       }
     }

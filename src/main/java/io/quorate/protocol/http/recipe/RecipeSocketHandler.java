@@ -42,7 +42,7 @@ import tools.jackson.databind.JsonNode;
  * attached session.
  *
  * <p>{@link SocketRequests} tracks the in-flight requests, {@link HeldLocks} monitors the lock
- * nodes that they acquired, and {@link SocketReleases} undoes them.
+ * nodes that they acquired, and {@link ReleaseHandler} undoes them.
  */
 final class RecipeSocketHandler implements SocketResource.MessageHandler {
   /**
@@ -69,7 +69,7 @@ final class RecipeSocketHandler implements SocketResource.MessageHandler {
   private final DefaultAcls defaultAcls;
   private final SocketRequests requests;
   private final HeldLocks heldLocks;
-  private final SocketReleases releases;
+  private final ReleaseHandler releases;
   private final AtomicInteger pendingTakes = new AtomicInteger();
 
   RecipeSocketHandler(
@@ -86,7 +86,7 @@ final class RecipeSocketHandler implements SocketResource.MessageHandler {
     this.defaultAcls = defaultAcls;
     this.requests = new SocketRequests(socket, coordinator, executor);
     this.heldLocks = new HeldLocks(requests, recipes, coordinator, sessionTokens, executor);
-    this.releases = new SocketReleases(socket, requests, coordinator, executor);
+    this.releases = new ReleaseHandler(socket, requests, coordinator, executor);
   }
 
   @Override

@@ -46,7 +46,7 @@ import tools.jackson.databind.JsonNode;
  * </ul>
  *
  * <p>The last two also complete {@link Request#undelivered}, on which {@link RecipeSocketHandler}
- * returns a taken item to its queue. {@link SocketReleases} deletes lock nodes.
+ * returns a taken item to its queue. {@link ReleaseHandler} deletes lock nodes.
  *
  * <p>Thread-safe.
  */
@@ -106,7 +106,7 @@ final class SocketRequests {
      * Completes once the item of an undelivered take is back in its queue, or else with the failure
      * to return it.
      */
-    volatile CompletableFuture<Optional<SocketReleases.Failure>> rollback =
+    volatile CompletableFuture<Optional<ReleaseHandler.Failure>> rollback =
         CompletableFuture.completedFuture(Optional.empty());
 
     /** The cause of the request's error frame, if its command has failed without a result. */

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe.
  */
-final class SocketReleases {
+final class ReleaseHandler {
   /** The rejections which show that the lock node or the lease no longer exists. */
   private static final Set<ErrorCode> ALREADY_RELEASED =
       Set.of(ErrorCode.NOTHELD, ErrorCode.SESSIONEXPIRED, ErrorCode.FENCED, ErrorCode.NONODE);
@@ -58,7 +58,7 @@ final class SocketReleases {
    */
   private record Unreleased(Submission write, @Nullable LockNode lockNode) {}
 
-  SocketReleases(
+  ReleaseHandler(
       SocketResource.Socket socket,
       SocketRequests requests,
       Coordinator coordinator,

@@ -18,10 +18,10 @@ import java.util.List;
  *
  * <p>Confined to the Raft thread.
  */
-final class NewerMemberLists {
+final class RejoinRoutes {
   private final RaftContext context;
 
-  NewerMemberLists(RaftContext context) {
+  RejoinRoutes(RaftContext context) {
     this.context = context;
   }
 
