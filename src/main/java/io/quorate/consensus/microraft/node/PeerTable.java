@@ -59,7 +59,6 @@ public final class PeerTable {
   private final RaftContext context;
   private final Supplier<List<Member>> pendingMembers;
   private final AddressBook addressBook;
-  private final RejoinRoutes rejoinRoutes;
   private final LeaderLinkMonitor leaderLink = new LeaderLinkMonitor();
 
   /** The address that this process has bound. A change takes effect at the next start. */
@@ -103,7 +102,6 @@ public final class PeerTable {
     localAddress = addressBook.localAddress(context.config()).orElse("");
     this.context = context;
     this.pendingMembers = pendingMembers;
-    rejoinRoutes = new RejoinRoutes(context);
   }
 
   /** Returns a map that evicts its least recently used entry above {@code maxSize} entries. */
@@ -216,9 +214,7 @@ public final class PeerTable {
       }
     } else {
       addRoutes(routes, members.getMembers());
-      for (PeerFrame.Hello hello : rejoinRoutes.select(latestHellos())) {
-        addRoutesOfNewerList(routes, hello);
-      }
+      routes.putAll(rejoinRoutes().from(latestHellos()));
     }
     for (Member configured : configuredMembers()) {
       routes.put(configured.id(), configured.address());
@@ -288,12 +284,10 @@ public final class PeerTable {
     warn("Cannot store a member's new address: error=" + cause.getMessage() + ". Check the disk");
   }
 
-  private static void addRoutesOfNewerList(Map<Integer, String> routes, PeerFrame.Hello hello) {
-    Map<Integer, String> listed = new TreeMap<>();
-    // A leader that is removing itself is not in its own list.
-    addRoutes(listed, List.of(hello.self()));
-    addRoutes(listed, hello.members());
-    routes.putAll(listed);
+  private RejoinRoutes rejoinRoutes() {
+    MemberIdentity identity = context.identity();
+    return new RejoinRoutes(
+        identity.clusterId(), identity.self(), context.participation(), context.logPosition());
   }
 
   private static void addRoutes(
