@@ -6,57 +6,36 @@ import io.quorate.protocol.http.connection.VirtualThreadExecutor;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.handler.SocketResource;
+import io.quorate.protocol.http.recipe.ReleaseStateMachine.Undo;
 import io.quorate.protocol.http.recipe.SocketRequests.Request;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
-import io.quorate.server.Failures;
-import io.quorate.server.IndeterminateException;
 import io.quorate.server.WriteResult;
 import io.quorate.state.Command;
-import io.quorate.state.ErrorCode;
 import io.quorate.state.LockNode;
 import io.quorate.state.Outcome;
 import io.quorate.state.Submission;
 import io.quorate.state.tree.ZPath;
-import io.quorate.state.tree.Znode;
-import java.util.LinkedHashMap;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.SequencedMap;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the {@code release} operation of one WebSocket. A request that may have left a lock node
- * or a leased item behind stays releasable after an error frame, until a release is committed or
- * the client reuses its ID.
+ * Handles the {@code release} operation of one WebSocket: submits the write that undoes a request,
+ * and responds with its outcome. That write deletes the request's lock node, or returns its
+ * undelivered item to the queue. {@link ReleaseStateMachine} has the states and the rules.
  *
  * <p>Thread-safe.
  */
 final class ReleaseHandler {
-  /** The rejections which show that the lock node or the lease no longer exists. */
-  private static final Set<ErrorCode> ALREADY_RELEASED =
-      Set.of(ErrorCode.NOTHELD, ErrorCode.SESSIONEXPIRED, ErrorCode.FENCED, ErrorCode.NONODE);
-
   private final SocketResource.Socket socket;
   private final SocketRequests requests;
   private final Coordinator coordinator;
   private final VirtualThreadExecutor executor;
-
-  /**
-   * By request ID, oldest first. The oldest is dropped at {@link SocketRequests#MAX_REQUESTS},
-   * since a client need not release after an error. Guarded by this object's lock.
-   */
-  private final SequencedMap<String, Unreleased> unreleased = new LinkedHashMap<>();
+  private final ReleaseStateMachine releases = new ReleaseStateMachine();
 
   /** A write of a release that was not confirmed. */
   record Failure(Submission write, Throwable cause) {}
-
-  /**
-   * @param lockNode the node that the client was granted, if any
-   */
-  private record Unreleased(Submission write, @Nullable LockNode lockNode) {}
 
   ReleaseHandler(
       SocketResource.Socket socket,
@@ -71,15 +50,13 @@ final class ReleaseHandler {
 
   /** Lets a new request take over its ID, and keeps it releasable if it fails with a lock node. */
   void track(Request request) {
-    forget(request.id);
+    releases.onNewRequest(request.id);
     request.failure.thenAccept(
         failure -> {
-          boolean mayHaveLockNode =
-              request.blocked.isDone()
-                  || Failures.causeOf(failure) instanceof IndeterminateException;
           ZPath path = request.recipePath;
-          if (path != null && mayHaveLockNode) {
-            remember(request.id, new Unreleased(leave(request, path), null));
+          boolean hasWaited = request.blocked.isDone();
+          if (path != null && ReleaseStateMachine.mayHaveLeftLockNode(hasWaited, failure)) {
+            releases.onFailure(request.id, new Undo(leave(request, path), null));
           }
         });
   }
@@ -95,64 +72,52 @@ final class ReleaseHandler {
     }
     Request request = requests.remove(id);
     if (request != null) {
-      CompletableFuture<Optional<Failure>> undone = undo(request); // waits for a grant in progress
+      CompletableFuture<Optional<Failure>> undone = releaseActive(request);
       respond(id, request.lockNode, undone);
       return;
     }
-    Unreleased earlier = forget(id);
-    if (earlier == null) {
+    Undo undo = releases.onRelease(id);
+    if (undo == null) {
       throw unknownId();
     }
-    respond(id, earlier.lockNode, repeat(earlier));
+    respond(id, undo.grantedNode(), releaseAgain(undo));
   }
 
   private static Problem unknownId() {
     return new Problem(409, "NOTHELD", "no lock or pending request has this id on this WebSocket");
   }
 
-  private CompletableFuture<Optional<Failure>> undo(Request request) {
+  /** Waits for a grant in progress, so {@code request.lockNode} is final on return. */
+  private CompletableFuture<Optional<Failure>> releaseActive(Request request) {
     ZPath path;
     synchronized (request.completion) { // after this, the request creates no lock node
       path = request.recipePath;
     }
-    forget(request.id); // it may have failed at the same time
+    releases.onRelease(request.id); // it may have failed at the same time
     return path == null || request.session == 0 ? request.rollback : submit(leave(request, path));
   }
 
   /** The first release may have been committed, so the session's lock node may be a newer one. */
-  private CompletableFuture<Optional<Failure>> repeat(Unreleased earlier) {
-    Submission write = earlier.write;
-    Optional<Request> successor = findSuccessor(write);
+  private CompletableFuture<Optional<Failure>> releaseAgain(Undo undo) {
+    Submission write = undo.write();
+    Optional<String> successor = undo.findSuccessor(requests.all());
     if (successor.isPresent()) {
       String detail =
           "the request \"%s\" has taken over this lock node; release that id instead"
-              .formatted(successor.get().id);
+              .formatted(successor.get());
       return completedFuture(Optional.of(new Failure(write, new Problem(409, "NOTHELD", detail))));
     }
-    LockNode lockNode = earlier.lockNode;
-    if (lockNode == null) {
+    if (undo.grantedNode() == null) {
       return submit(write);
     }
     return coordinator
         .read(Consistency.LINEARIZABLE)
         .thenCompose(
-            state -> {
-              Znode node = state.find(lockNode.path());
-              boolean exists = node != null && node.czxid() == lockNode.fencingToken();
-              return exists ? submit(write) : completedFuture(Optional.<Failure>empty());
-            })
+            state ->
+                undo.isObsoleteIn(state)
+                    ? completedFuture(Optional.<Failure>empty())
+                    : submit(write))
         .exceptionally(cause -> Optional.of(new Failure(write, cause)));
-  }
-
-  /** Returns the request that holds or awaits the lock node which {@code write} would delete. */
-  private Optional<Request> findSuccessor(Submission write) {
-    return requests.all().stream()
-        .filter(request -> request.session == write.author().sessionId())
-        .filter(
-            request ->
-                write.command() instanceof Command.Leave(ZPath path)
-                    && Objects.equals(path, request.recipePath))
-        .findFirst();
   }
 
   private Submission leave(Request request, ZPath path) {
@@ -170,7 +135,7 @@ final class ReleaseHandler {
 
   private Optional<Throwable> rejectionOf(WriteResult result) {
     return result.outcome() instanceof Outcome.Rejected rejected
-            && !ALREADY_RELEASED.contains(rejected.code())
+            && !ReleaseStateMachine.isAlreadyReleased(rejected.code())
         ? Optional.of(Problems.of(rejected, socket.caller(), result.state().settings()))
         : Optional.empty();
   }
@@ -181,23 +146,12 @@ final class ReleaseHandler {
         failure -> {
           var release = new Request(id);
           if (failure.isPresent()) {
-            remember(id, new Unreleased(failure.get().write, lockNode));
+            releases.onFailure(id, new Undo(failure.get().write, lockNode));
             requests.reject(release, failure.get().cause);
           } else {
             requests.respond(release, "released", fields -> {});
           }
         },
         executor);
-  }
-
-  private synchronized void remember(String id, Unreleased request) {
-    unreleased.putLast(id, request);
-    if (unreleased.size() > SocketRequests.MAX_REQUESTS) {
-      unreleased.pollFirstEntry();
-    }
-  }
-
-  private synchronized @Nullable Unreleased forget(String id) {
-    return unreleased.remove(id);
   }
 }
