@@ -4800,6 +4800,13 @@ paths:
         description: "Random ID of the process, as in its registrations."
         schema:
           type: string
+      - name: Quorate-Deregistration
+        in: header
+        description: "If this failure has already made the process deregister the\
+          \ instance, the Quorate-Zxid of that response. described_changes then shows\
+          \ the deletion as a failure."
+        schema:
+          type: string
       - name: acl
         in: query
         description: "ACL of the instance, as in its registrations."

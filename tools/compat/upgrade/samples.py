@@ -30,6 +30,7 @@ VALUES: dict[str, list[Any]] = {
     "If-None-Match": ["$etag", "*"],
     "Last-Event-ID": ["$first_zxid"],
     "Prefer": ["wait=1"],
+    "Quorate-Deregistration": ["$zxid"],
     "Quorate-Holding": ["$holding", "/$name/released@0x1"],
     "Quorate-Max-Staleness": ["1m"],
     "Quorate-Min-Zxid": ["$zxid"],

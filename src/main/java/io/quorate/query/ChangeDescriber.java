@@ -106,8 +106,7 @@ final class ChangeDescriber {
         depth == 2
             ? services
                 .instances()
-                .describe(
-                    state, source.identities(), path, entry.zxid(), entry.timeMs(), before, after)
+                .describe(state, source.identities(), path, entry.zxid(), before, after)
             : null;
     return text == null ? ORDINARY : new Description("service", text);
   }

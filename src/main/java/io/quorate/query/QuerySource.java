@@ -40,7 +40,6 @@ public record QuerySource(
         List<Identity> reader,
         ZPath path,
         long zxid,
-        long timeMs,
         @Nullable Znode before,
         @Nullable Znode after);
   }

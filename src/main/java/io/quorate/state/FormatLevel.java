@@ -161,6 +161,9 @@ public final class FormatLevel {
   /** A client cannot create a znode whose path is too long for a URL. */
   public static final int PATH_LENGTH_LIMIT = 11;
 
+  /** An instance's failure report stores the zxid of the deregistration that the failure caused. */
+  public static final int FAILURE_NAMES_DEREGISTRATION = 11;
+
   private FormatLevel() {}
 
   /** Returns the digest function that consistency checks use at {@code level}. */

@@ -124,7 +124,7 @@ class RegisterCommandTest extends CliTestBase {
         "SELECT description FROM described_changes WHERE recipe = 'service' ORDER BY zxid DESC LIMIT 1";
     CheckedRegistration registration = registration();
     try {
-      assertThat(isRegisteredAfter(registration, true, false, false)).isFalse();
+      assertThat(isRegisteredAfter(registration, true, false, false, false)).isFalse();
 
       assertThat(runOk("query", latestChange)).contains("web/a failed its health check");
     } finally {

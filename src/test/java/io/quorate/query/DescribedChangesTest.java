@@ -14,10 +14,10 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
-import io.quorate.state.tree.Znode;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class DescribedChangesTest {
@@ -73,19 +73,16 @@ class DescribedChangesTest {
 
   @Test
   void failureIsDescribedOnlyToReadersOfItsReport() {
-    long session = 7;
-    ZPath path = ZPath.of(INSTANCE);
-    fixture.apply(new Command.OpenSession(session, Bytes.EMPTY, 600_000, 1));
-    fixture.put(INSTANCE, instance(80, true));
-    Znode node = Objects.requireNonNull(fixture.state.find(path));
+    registerInSession();
     var report =
         new FailureReport(
-            InstanceCodec.decode(path.name(), node).orElseThrow(),
+            registered.orElseThrow(),
             Optional.empty(),
             true,
+            OptionalLong.empty(),
             "refused",
             new Acl(List.of(new Acl.Entry(Acl.READ, "ip", "10.0.0.1"))));
-    fixture.apply(session, report.store(fixture.state, path, session).orElseThrow());
+    store(OWNER, report);
     fixture.delete(INSTANCE);
 
     assertThat(fixture.rowsAs(List.of(new Identity("ip", "10.0.0.1")), DESCRIPTIONS))
@@ -104,22 +101,80 @@ class DescribedChangesTest {
   }
 
   @Test
-  void reportRightAfterADeregistrationDescribesIt() {
+  void reportDescribesTheDeregistrationThatItNamesHoweverLate() {
+    fixture.apply(new Command.RaiseLevel(FormatLevel.FAILURE_NAMES_DEREGISTRATION));
     registerInSession();
-    fixture.delete(INSTANCE);
-    reportFailure(OWNER, true);
+    long deletion = fixture.delete(INSTANCE).state.zxid();
+    for (int second = 0; second < 10; second++) {
+      fixture.put("/clock", ""); // each write of the fixture takes 1 s
+    }
+    store(OWNER, report(Optional.empty(), true, OptionalLong.of(deletion)));
 
     assertThat(fixture.rows(DESCRIPTIONS)).endsWith("[billing/web-1 failed its health check]");
   }
 
   @Test
-  void reportLongAfterADeregistrationDoesNotDescribeIt() {
+  void reportDoesNotDescribeAnEarlierDeregistrationThanItNames() {
+    fixture.apply(new Command.RaiseLevel(FormatLevel.FAILURE_NAMES_DEREGISTRATION));
     registerInSession();
     fixture.delete(INSTANCE);
-    for (int second = 0; second < 5; second++) {
-      fixture.put("/clock", ""); // each write of the fixture takes 1 s
-    }
+    createInstance();
+    long deletion = fixture.delete(INSTANCE).state.zxid();
+    store(OWNER, report(Optional.empty(), true, OptionalLong.of(deletion)));
+
+    assertThat(fixture.rows(DESCRIPTIONS))
+        .endsWith(
+            "[billing/web-1 deregistered]",
+            "[billing/web-1 registered]",
+            "[billing/web-1 failed its health check]");
+  }
+
+  @Test
+  void reportRightAfterADeregistrationThatItDoesNotNameDoesNotDescribeIt() {
+    registerInSession();
+    fixture.delete(INSTANCE);
     reportFailure(OWNER, true);
+
+    assertThat(fixture.rows(DESCRIPTIONS)).endsWith("[billing/web-1 deregistered]");
+  }
+
+  @Test
+  void deregistrationIsNotStoredBelowItsFormatLevel() {
+    fixture.apply(new Command.RaiseLevel(FormatLevel.FAILURE_NAMES_DEREGISTRATION - 1));
+    registerInSession();
+    long deletion = fixture.delete(INSTANCE).state.zxid();
+    reportFailure(OWNER, true);
+
+    FailureReport naming = report(Optional.empty(), true, OptionalLong.of(deletion));
+    assertThat(naming.store(fixture.state, ZPath.of(INSTANCE), OWNER)).as("a write").isEmpty();
+  }
+
+  @Test
+  void earlierFailureOfAnotherProcessInTheSameSessionDoesNotDescribeADeregistration() {
+    registerInSession();
+    store(OWNER, report(Optional.of("successor"), false, OptionalLong.empty()));
+    fixture.delete(INSTANCE);
+
+    assertThat(fixture.rows(DESCRIPTIONS)).endsWith("[billing/web-1 deregistered]");
+  }
+
+  @Test
+  void failureBeforeTheRegistrationDoesNotDescribeADeregistration() {
+    registerInSession();
+    fixture.delete(INSTANCE);
+    reportFailure(OWNER, true);
+    createInstance();
+    fixture.delete(INSTANCE);
+
+    assertThat(fixture.rows(DESCRIPTIONS)).endsWith("[billing/web-1 deregistered]");
+  }
+
+  @Test
+  void failureDoesNotDescribeTheDeletionOfAPersistentInstance() {
+    registerInSession();
+    fixture.delete(INSTANCE).put(INSTANCE, instance(80, true));
+    reportFailure(OWNER, true);
+    fixture.delete(INSTANCE);
 
     assertThat(fixture.rows(DESCRIPTIONS)).endsWith("[billing/web-1 deregistered]");
   }
@@ -159,9 +214,13 @@ class DescribedChangesTest {
   }
 
   private void registerInSession() {
-    ZPath path = ZPath.of(INSTANCE);
     fixture.apply(new Command.OpenSession(OWNER, Bytes.EMPTY, 600_000, 1));
     fixture.put("/services/billing/notes", "no instance");
+    createInstance();
+  }
+
+  private void createInstance() {
+    ZPath path = ZPath.of(INSTANCE);
     fixture.apply(
         OWNER,
         new Command.Create(
@@ -178,9 +237,16 @@ class DescribedChangesTest {
   }
 
   private void reportFailure(long session, boolean hasRegistered) {
-    var report =
-        new FailureReport(
-            registered.orElseThrow(), Optional.empty(), hasRegistered, "refused", Acl.OPEN);
+    store(session, report(Optional.empty(), hasRegistered, OptionalLong.empty()));
+  }
+
+  private FailureReport report(
+      Optional<String> process, boolean hasRegistered, OptionalLong deregistrationZxid) {
+    return new FailureReport(
+        registered.orElseThrow(), process, hasRegistered, deregistrationZxid, "refused", Acl.OPEN);
+  }
+
+  private void store(long session, FailureReport report) {
     fixture.apply(session, report.store(fixture.state, ZPath.of(INSTANCE), session).orElseThrow());
   }
 

@@ -2,6 +2,7 @@ package io.quorate.server.discovery;
 
 import io.quorate.config.ServicesConfiguration;
 import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
@@ -13,6 +14,7 @@ import io.quorate.state.tree.Znode;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -21,12 +23,14 @@ import tools.jackson.databind.node.ObjectNode;
  * Each reporting session has an ephemeral znode in {@link DiscoveryTree#FAILURES} instead.
  *
  * @param hasRegistered whether the process has registered the instance before
+ * @param deregistrationZxid the deletion that this failure caused, if that came before the report
  * @param acl the ACL that the instance's znode would have
  */
 public record FailureReport(
     ServiceInstance instance,
     Optional<String> process,
     boolean hasRegistered,
+    OptionalLong deregistrationZxid,
     String output,
     Acl acl) {
   /** A longer output is truncated. */
@@ -43,12 +47,27 @@ public record FailureReport(
     return latestNode(state, instance).flatMap(node -> decode(instance, node));
   }
 
-  /** Another process of the same instance may fail meanwhile, as in a rolling restart. */
-  static Optional<Znode> nodeOfOwner(State state, ZPath instance, Znode instanceNode) {
-    return instanceNode.isEphemeral()
-        ? Optional.ofNullable(
-            DiscoveryTree.find(state, path(instance, instanceNode.ephemeralOwner())))
-        : latestNode(state, instance);
+  /**
+   * Returns the report that explains the deletion of {@code instanceNode} at {@code zxid}. It comes
+   * from the session and the process that owned the znode, and either names that zxid or was
+   * created while the znode existed. Another process of the same instance may fail meanwhile, as in
+   * a rolling restart.
+   */
+  static Optional<FailureReport> explainingDeletion(
+      State state, ZPath instance, Znode instanceNode, long zxid) {
+    if (!instanceNode.isEphemeral()) {
+      return Optional.empty();
+    }
+    Znode node = DiscoveryTree.find(state, path(instance, instanceNode.ephemeralOwner()));
+    if (node == null) {
+      return Optional.empty();
+    }
+    boolean beganWhileRegistered = instanceNode.czxid() < node.czxid() && node.czxid() < zxid;
+    return decode(instance, node)
+        .filter(report -> report.process.equals(InstanceCodec.declaredProcess(instanceNode)))
+        .filter(
+            report ->
+                beganWhileRegistered || report.deregistrationZxid.equals(OptionalLong.of(zxid)));
   }
 
   static Optional<Znode> latestNode(State state, ZPath instance) {
@@ -103,7 +122,7 @@ public record FailureReport(
    */
   public Optional<Command> store(State state, ZPath instancePath, long session) {
     ZPath path = path(instancePath, session);
-    Bytes data = encode(instancePath.parent().name());
+    Bytes data = encode(instancePath.parent().name(), state.level());
     Znode stored = DiscoveryTree.find(state, path);
     return stored != null && stored.data().equals(Optional.of(data))
         ? Optional.empty()
@@ -112,9 +131,12 @@ public record FailureReport(
                 DiscoveryTree.put(state, path, data, new Lifetime.Ephemeral(session))));
   }
 
-  private Bytes encode(String service) {
+  private Bytes encode(String service, int level) {
     ObjectNode json = InstanceCodec.toJson(service, instance, ServicesConfiguration.Format.CURATOR);
     process.ifPresent(id -> json.put("process", id));
+    if (level >= FormatLevel.FAILURE_NAMES_DEREGISTRATION) {
+      deregistrationZxid.ifPresent(zxid -> json.put("deregistrationZxid", zxid));
+    }
     InstanceCodec.putAcl(json.put("registered", hasRegistered).put("output", output), acl);
     return Bytes.utf8(json.toString());
   }
@@ -129,6 +151,7 @@ public record FailureReport(
                     instance,
                     json.path("process").stringValueOpt(),
                     json.path("registered").asBoolean(false),
+                    json.path("deregistrationZxid").longValueOpt(),
                     json.path("output").asString(""),
                     acl));
   }

@@ -11,22 +11,18 @@ import org.jspecify.annotations.Nullable;
 
 /** Describes a change of a znode as that of a service's instance. */
 public final class InstanceChanges {
-  /** The Java library and the CLI deregister an instance first, and then report its failure. */
-  private static final long MAX_REPORT_DELAY_MS = 5_000;
-
   private InstanceChanges() {}
 
   /**
    * Returns a description such as "billing/web-1 registered"; null if the znode is no instance. A
-   * deregistration counts as a failure only while {@code state} still has the failure report, and
-   * {@code reader} may read it.
+   * deregistration counts as a failure only while {@code state} still has the report that
+   * {@linkplain FailureReport#explainingDeletion explains it}, and {@code reader} may read it.
    */
   public static @Nullable String describe(
       State state,
       List<Identity> reader,
       ZPath path,
       long zxid,
-      long timeMs,
       @Nullable Znode before,
       @Nullable Znode after) {
     Optional<ServiceInstance> previous = decode(path, before);
@@ -34,9 +30,9 @@ public final class InstanceChanges {
     String name = path.parent().name() + "/" + path.name();
     if (after == null && before != null && previous.isPresent()) {
       boolean hasFailed =
-          FailureReport.nodeOfOwner(state, path, before)
-              .filter(node -> mayReadService(state, reader, path.parent()))
-              .filter(node -> explainsDeletion(state, reader, path, zxid, timeMs, node))
+          FailureReport.explainingDeletion(state, path, before, zxid)
+              .filter(report -> report.isAllowed(Acl.READ, reader, state, path))
+              .filter(report -> mayReadService(state, reader, path.parent()))
               .isPresent();
       return name + (hasFailed ? " failed its health check" : " deregistered");
     }
@@ -51,17 +47,6 @@ public final class InstanceChanges {
       return name + " updated";
     }
     return name + (isEnabled ? " enabled" : " drained");
-  }
-
-  private static boolean explainsDeletion(
-      State state, List<Identity> reader, ZPath path, long zxid, long timeMs, Znode reportNode) {
-    FailureReport report = FailureReport.decode(path, reportNode).orElse(null);
-    if (report == null || !report.isAllowed(Acl.READ, reader, state, path)) {
-      return false;
-    }
-    boolean precedesDeletion = reportNode.czxid() < zxid;
-    boolean isPrompt = reportNode.ctime() - timeMs <= MAX_REPORT_DELAY_MS;
-    return precedesDeletion || (report.hasRegistered() && isPrompt);
   }
 
   private static boolean mayReadService(State state, List<Identity> reader, ZPath service) {

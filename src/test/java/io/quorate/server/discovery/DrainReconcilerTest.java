@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class DrainReconcilerTest {
@@ -141,7 +142,9 @@ class DrainReconcilerTest {
   void drainLastsAsLongAsItsInstanceIsFailing() {
     registerAndDrain();
     long session = 7;
-    var report = new FailureReport(storedInstance(), Optional.of("curator:1"), true, "", Acl.OPEN);
+    var report =
+        new FailureReport(
+            storedInstance(), Optional.of("curator:1"), true, OptionalLong.empty(), "", Acl.OPEN);
     apply(new Command.OpenSession(session, Bytes.EMPTY, 30_000, 1));
     apply(
         new Author(session, Author.ANY_GENERATION, Author.CLUSTER.identities()),

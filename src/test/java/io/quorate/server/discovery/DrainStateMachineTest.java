@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class DrainStateMachineTest {
@@ -100,8 +101,11 @@ class DrainStateMachineTest {
   @Test
   void failingInstanceIsDrainedOnlyIfItsProcessIsKnown() {
     raiseLevel();
-    var anonymous = new FailureReport(INSTANCE, Optional.empty(), false, "", Acl.OPEN);
-    var identified = new FailureReport(INSTANCE, Optional.of("first"), false, "", Acl.OPEN);
+    var anonymous =
+        new FailureReport(INSTANCE, Optional.empty(), false, OptionalLong.empty(), "", Acl.OPEN);
+    var identified =
+        new FailureReport(
+            INSTANCE, Optional.of("first"), false, OptionalLong.empty(), "", Acl.OPEN);
     assertThat(machine().whyCannotSetStatusOfFailing(false, anonymous)).isPresent();
     assertThat(machine().whyCannotSetStatusOfFailing(false, identified)).isEmpty();
 

@@ -67,6 +67,9 @@ public final class Registration implements AutoCloseable {
   /** The last output that a member accepted since the check last passed. Guarded likewise. */
   private Optional<ReportedOutput> reported = Optional.empty();
 
+  /** The zxid of the last deregistration that a failed check caused. Guarded likewise. */
+  private Optional<String> deregistrationZxid = Optional.empty();
+
   private record ReportedOutput(String text, Stopwatch sinceChange) {}
 
   /**
@@ -150,7 +153,7 @@ public final class Registration implements AutoCloseable {
     Optional<Session> owner = registrant.filter(session -> !session.isExpired());
     try {
       if (!ephemerals.isSuperseded(path, this)) {
-        owner.ifPresent(this::deregister);
+        owner.flatMap(this::deregister).ifPresent(zxid -> deregistrationZxid = Optional.of(zxid));
       }
     } catch (QuorateException e) {
       owner.ifPresent(Session::close);
@@ -209,12 +212,15 @@ public final class Registration implements AutoCloseable {
       report.remove("enabled");
       report.put("registered", !path.isEmpty());
       report.put("output", output);
+      Map<String, String> headers =
+          deregistrationZxid.map(zxid -> Map.of("Quorate-Deregistration", zxid)).orElse(Map.of());
       ephemerals.withSession(
           cluster,
           true,
           owner ->
               cluster.execute(
                   put(resource + "/failure", owner)
+                      .headers(headers)
                       .json(report)
                       .bestEffort()
                       .timeouts(REPORT_TIMEOUT, REPORT_TIMEOUT)));
@@ -394,16 +400,18 @@ public final class Registration implements AutoCloseable {
     return put(resource, owner).headers(Map.of("If-None-Match", "*")).json(instance().toJson());
   }
 
-  /** Deletes the instance if {@code owner} owns it. */
-  void deregister(Session owner) {
+  /** Deletes the instance if {@code owner} owns it. Returns the zxid of the deletion, if any. */
+  Optional<String> deregister(Session owner) {
     var request =
         Request.of("DELETE", resource)
             .headers(owner.headers())
             .accept(ErrorCode.NONODE, ErrorCode.CONFLICT, ErrorCode.SESSIONEXPIRED);
     Response response = cluster.interruptible(false).execute(request);
-    if (response.isSuccess()) {
-      response.requireNoContent();
+    if (!response.isSuccess()) {
+      return Optional.empty();
     }
+    response.requireNoContent();
+    return response.headers().firstValue("Quorate-Zxid");
   }
 
   /**

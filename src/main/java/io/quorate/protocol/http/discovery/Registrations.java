@@ -47,6 +47,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
@@ -204,6 +205,7 @@ final class Registrations {
                 registration.instance,
                 registration.process,
                 fields.registered(),
+                deregistrationZxid(registration.request),
                 requireNonNullElse(fields.output(), ""),
                 acl)
             .store(state, path, options.session());
@@ -216,6 +218,13 @@ final class Registrations {
               .formatted(DiscoveryTree.MAX_BYTES >> 20));
     }
     return commands.submitAsSuper(options, store.get()).map(result -> Response.of(204, result));
+  }
+
+  private static OptionalLong deregistrationZxid(ApiRequest request) {
+    String zxid = request.getHeader(ServiceApi.DEREGISTRATION);
+    return zxid == null
+        ? OptionalLong.empty()
+        : OptionalLong.of(RequestTarget.zxid(ServiceApi.DEREGISTRATION, zxid));
   }
 
   private static Registration parse(

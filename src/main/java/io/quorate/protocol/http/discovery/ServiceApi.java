@@ -22,6 +22,7 @@ import org.springframework.web.bind.annotation.PutMapping;
 @Tag(name = "services")
 interface ServiceApi {
   String PROCESS = "Quorate-Process";
+  String DEREGISTRATION = "Quorate-Deregistration";
   String MAINTENANCE = "maintenance";
   String WARNING = "Quorate-Warning";
   String OWNER_ONLY =
@@ -127,6 +128,12 @@ interface ServiceApi {
       name = PROCESS,
       in = ParameterIn.HEADER,
       description = "Random ID of the process, as in its registrations.")
+  @Api.Param(
+      name = DEREGISTRATION,
+      in = ParameterIn.HEADER,
+      description =
+          "If this failure has already made the process deregister the instance, the Quorate-Zxid"
+              + " of that response. described_changes then shows the deletion as a failure.")
   @Api.SessionToken
   @Api.Param(name = "acl", description = "ACL of the instance, as in its registrations.")
   @Api.Accepts(json = ServiceSchemas.FailureRequest.class, required = true)

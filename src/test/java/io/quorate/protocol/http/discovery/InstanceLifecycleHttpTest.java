@@ -275,6 +275,7 @@ class InstanceLifecycleHttpTest extends WebServerTestBase {
 
     send(401, http().with("Quorate-Process", "p"), request, FAILURE);
     send(400, new Registrant("", "no spaces").client(), request, FAILURE);
+    send(400, process.client().with("Quorate-Deregistration", "soon"), request, FAILURE);
     send(413, process.client(), request, "{'port':1,'output':'" + "x".repeat(16_384) + "'}");
     send(204, process.client(), request, "{'port':1,'output':'" + "x".repeat(9_000) + "'}");
 
