@@ -138,6 +138,11 @@ public final class OperatorAuthorizer {
     requireInState(request, action, coordinator.state());
   }
 
+  /** Whether {@link #requireForDiagnostics} would accept the caller. */
+  public boolean isOperatorForDiagnostics(ApiRequest request) {
+    return denial(request, "", coordinator.state()) == null;
+  }
+
   /** Whether {@link #require} would accept the caller. */
   public boolean isOperator(ApiRequest request) {
     State state = stateFor(request);

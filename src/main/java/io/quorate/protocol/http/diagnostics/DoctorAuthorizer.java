@@ -4,7 +4,6 @@ import io.quorate.protocol.http.access.ClearanceGuard;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.access.OperatorAuthorizer;
 import io.quorate.protocol.http.connection.ApiRequest;
-import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.state.Clearance;
 import io.quorate.state.tree.Identity;
 import java.util.List;
@@ -64,11 +63,6 @@ final class DoctorAuthorizer {
 
   /** Unlike {@link OperatorAuthorizer#isOperator}, does not wait until the member serves reads. */
   boolean isOperator(ApiRequest request) {
-    try {
-      operators.requireForDiagnostics(request, "");
-      return true;
-    } catch (Problem denied) {
-      return false;
-    }
+    return operators.isOperatorForDiagnostics(request);
   }
 }

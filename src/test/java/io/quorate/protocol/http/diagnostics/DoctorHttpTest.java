@@ -16,6 +16,8 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.testing.TestServer;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
@@ -92,6 +94,29 @@ class DoctorHttpTest {
       assertThat(server.http().get(PARTIAL).text())
           .contains("billing has no passing instance (1 failing")
           .doesNotContain("container", "/team");
+    }
+  }
+
+  @Test
+  void operatorDoesNotWaitForTheRunOfAnotherCaller() {
+    var duringNextCheck = new AtomicReference<Runnable>(() -> {});
+    HealthIndicator probe =
+        () -> {
+          duringNextCheck.getAndSet(() -> {}).run();
+          return Health.up().build();
+        };
+    try (WebServer server =
+        WebServer.start(
+            TestServer.start(WebServer.SETTINGS),
+            context -> context.registerBean("probe", HealthIndicator.class, () -> probe),
+            "--quorate.operators=x509:CN=ops")) {
+      var operatorStatus = new AtomicInteger();
+      duringNextCheck.set(
+          () -> operatorStatus.set(server.http().as("admin:secret").get(PARTIAL).status()));
+
+      assertThat(server.http().get(PARTIAL).status()).isEqualTo(200);
+
+      assertThat(operatorStatus).hasValue(200);
     }
   }
 
