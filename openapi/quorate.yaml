@@ -10498,6 +10498,10 @@ components:
           description: "With since: the places of the members that have left."
           items:
             type: string
+        truncated:
+          type: boolean
+          description: "True if a listing stopped at its limit of 10,000 lock nodes\
+            \ or queues; otherwise absent."
     GroupLeader:
       type:
       - object
@@ -11137,6 +11141,10 @@ components:
             or /locks?path=.
           items:
             $ref: "#/components/schemas/Lock"
+        truncated:
+          type: boolean
+          description: "True if a listing stopped at its limit of 10,000 lock nodes\
+            \ or queues; otherwise absent."
     LockRequest:
       type: object
       properties:
@@ -12131,6 +12139,10 @@ components:
             or /queues?path=.
           items:
             $ref: "#/components/schemas/ListedQueue"
+        truncated:
+          type: boolean
+          description: "True if a listing stopped at its limit of 10,000 lock nodes\
+            \ or queues; otherwise absent."
     QueueItem:
       type: object
       additionalProperties: true

@@ -7301,6 +7301,10 @@ components:
           description: "With since: the places of the members that have left."
           items:
             type: string
+        truncated:
+          type: boolean
+          description: "True if a listing stopped at its limit of 10,000 lock nodes\
+            \ or queues; otherwise absent."
     GroupLeader:
       type:
       - object
@@ -7940,6 +7944,10 @@ components:
             or /locks?path=.
           items:
             $ref: "#/components/schemas/Lock"
+        truncated:
+          type: boolean
+          description: "True if a listing stopped at its limit of 10,000 lock nodes\
+            \ or queues; otherwise absent."
     LockRequest:
       type: object
       properties:
@@ -8934,6 +8942,10 @@ components:
             or /queues?path=.
           items:
             $ref: "#/components/schemas/ListedQueue"
+        truncated:
+          type: boolean
+          description: "True if a listing stopped at its limit of 10,000 lock nodes\
+            \ or queues; otherwise absent."
     QueueItem:
       type: object
       additionalProperties: true

@@ -20,21 +20,33 @@ const IS_IN_USE = {
   queues: ({ ready, taken, delayed }) => ready + taken + delayed > 0,
 };
 
+/** @typedef {{listed: object[], isTruncated: boolean}} Listing */
+
 /**
  * Lists the locks, groups or queues in the caller's readable subtrees.
  *
  * @param {import('./client.js').Client} client
  * @param {'locks' | 'groups' | 'queues'} kind
- * @return {Promise<object[]>}
+ * @return {Promise<Listing>}
  */
 export async function listReadable(client, kind) {
   const roots = client.access.readableRoots;
   const listed = [];
+  let isTruncated = false;
   for (const path of roots.filter((root) => !roots.some((other) => other !== root && isWithin(root, other)))) {
-    const { [kind]: below, ...own } = (await client.read(`${kind}?path=${encodeURIComponent(path)}`)).document;
+    const { [kind]: below, truncated, ...own } = (await client.read(`${kind}?path=${encodeURIComponent(path)}`)).document;
     listed.push(...(IS_IN_USE[kind](own) ? [{ ...own, path }] : []), ...below);
+    isTruncated ||= Boolean(truncated);
   }
-  return listed;
+  return { listed, isTruncated };
+}
+
+/**
+ * @param {string} items what the member counts against its limit
+ * @return {HTMLElement} the footer of a card that is drawn from a truncated listing
+ */
+export function truncationNote(items) {
+  return el('p', { class: 'more' }, `Incomplete: a member lists only the first 10,000 ${items}.`);
 }
 
 /**
@@ -61,7 +73,7 @@ export function locksPage(client, page) {
   });
 }
 
-function locksCard(client, locks) {
+function locksCard(client, { listed: locks, isTruncated }) {
   return card(`${locks.length.toLocaleString('en')} ${locks.length === 1 ? 'lock' : 'locks'}`, null, locks.length === 0
     ? el('p', { class: 'quiet pad' }, 'No locks are held or awaited.')
     : table(['lock', 'holder', 'mode', 'held for', 'waiters', ''], locks.flatMap(({ path, permits, holders, waiting, mayRelease }) =>
@@ -72,16 +84,18 @@ function locksCard(client, locks) {
         holder && lasting(holder.sinceMs),
         i === 0 && waiting.length > 0 && waiterNames(waiting),
         holder && mayRelease && releaseButton(client, path, holder),
-      ]))));
+      ]))),
+  isTruncated && truncationNote('lock holders and waiters'));
 }
 
-function electionsCard(groups) {
+function electionsCard({ listed: groups, isTruncated }) {
   return card(`${groups.length.toLocaleString('en')} ${groups.length === 1 ? 'election' : 'elections'}`, null, groups.length === 0
     ? el('p', { class: 'quiet pad' }, 'No group has members.')
     : table(['group', 'leader', 'members'], groups.map(({ path, leader, members }) => [
       pathLink(path),
       leader ? el('bdi', { class: 'strong' }, leader.id || 'unnamed') : el('span', { class: 'quiet' }, 'none'),
-      waiterNames(members.map(({ id }) => ({ owner: id })))])));
+      waiterNames(members.map(({ id }) => ({ owner: id })))])),
+  isTruncated && truncationNote('group members'));
 }
 
 function waiterNames(waiting) {
@@ -89,7 +103,7 @@ function waiterNames(waiting) {
   return `${waiting.length.toLocaleString('en')}: ${shown}${waiting.length > MAX_WAITER_NAMES ? ', …' : ''}`;
 }
 
-function queuesCard(queues) {
+function queuesCard({ listed: queues, isTruncated }) {
   const number = (value) => value.toLocaleString('en');
   return card(`${number(queues.length)} ${queues.length === 1 ? 'queue' : 'queues'}`, null, queues.length === 0
     ? el('p', { class: 'quiet pad' }, 'No queues.')
@@ -97,5 +111,6 @@ function queuesCard(queues) {
       queues.map(({ path, ready, taken, delayed, oldestMs, settings }) => [
         pathLink(path), number(ready), number(taken), number(delayed), oldestMs !== null && since(Date.now() - oldestMs),
         [number(settings.maxItems), isFull({ ready, taken, delayed, settings }) && [' ', el('span', { class: 'badge failing' }, 'full')]],
-        settings.dead && pathLink(settings.dead)])));
+        settings.dead && pathLink(settings.dead)])),
+  isTruncated && truncationNote('queues'));
 }

@@ -4,7 +4,7 @@ import { linesOf } from './chart.js';
 import { isDenied } from './denied.js';
 import { el, lasting } from './dom.js';
 import { every } from './every.js';
-import { isFull, listReadable } from './held.js';
+import { isFull, listReadable, truncationNote } from './held.js';
 import { LatestChanges, changesCard } from './overview/changes.js';
 import { DoctorSchedule, doctorCard } from './overview/doctor.js';
 import { emptyAt, firstStepCard } from './overview/first-step.js';
@@ -70,7 +70,7 @@ export function overviewPage(client, page) {
   };
   const drawHeld = ([locks, queues]) => {
     // For an operator, they are among the findings.
-    updateStatus({ fullQueues: client.isOperator ? 0 : queues.filter(isFull).length });
+    updateStatus({ fullQueues: client.isOperator ? 0 : queues.listed.filter(isFull).length });
     return locksAndQueuesCard(locks, queues);
   };
 
@@ -159,7 +159,7 @@ function hourCard(spans) {
       line('Write latency', 'writeMs', 'ms', 'No writes recorded')));
 }
 
-function locksAndQueuesCard(locks, queues) {
+function locksAndQueuesCard({ listed: locks, isTruncated: areLocksTruncated }, { listed: queues, isTruncated: areQueuesTruncated }) {
   const held = locks.filter(({ holders }) => holders.length > 0);
   const waiting = locks.reduce((sum, lock) => sum + lock.waiting.length, 0);
   const items = queues.reduce((sum, { ready, taken }) => sum + ready + taken, 0);
@@ -177,5 +177,6 @@ function locksAndQueuesCard(locks, queues) {
       [isFull(queue) && el('span', { class: 'badge failing' }, 'full'), queue.taken > 0 && ` ${queue.taken.toLocaleString('en')} taken`]]),
   ];
   return card(`${held.length} held, ${waiting} waiting, ${items.toLocaleString('en')} queued`, el('a', { href: '#locks' }, 'Locks and queues'),
-    rows.length === 0 ? el('p', { class: 'quiet pad' }, 'No active locks or queues.') : table(['', '', ''], rows, { class: 'grid plain' }));
+    rows.length === 0 ? el('p', { class: 'quiet pad' }, 'No active locks or queues.') : table(['', '', ''], rows, { class: 'grid plain' }),
+    areLocksTruncated && truncationNote('lock holders and waiters'), areQueuesTruncated && truncationNote('queues'));
 }

@@ -5,7 +5,7 @@ import { consoleOf, readCluster } from './cluster.js';
 import { asCommands, quorate } from './commands.js';
 import { button, dialog, el, notice, onSubmit, put, since, span } from './dom.js';
 import { every } from './every.js';
-import { listReadable } from './held.js';
+import { listReadable, truncationNote } from './held.js';
 import { redraw } from './redraw.js';
 import { describeLoss, describeRole, rolesBySession, withoutOutdatedHeartbeat } from './session-roles.js';
 import { card, pathLink, refusal, table } from './table.js';
@@ -21,6 +21,7 @@ export function sessionsPage(client, page, given = '') {
   const ended = el('div', { id: 'ended-sessions' });
   let document = null;
   let roles = new Map();
+  let areRolesTruncated = false;
   let rolesFailure = null;
   let members = [];
 
@@ -37,7 +38,9 @@ export function sessionsPage(client, page, given = '') {
         ? el('p', { class: 'quiet pad' }, wanted ? 'No sessions match the filter.' : 'No open sessions.')
         : table(['session', 'locks and groups', 'client', 'last heartbeat', { text: 'timeout', number: true }, { text: 'ephemerals', number: true }, ''],
           found.slice(0, MOST).map((session) => row(client, session, matchingRoles(session), members, look))),
-      found.length > MOST && el('p', { class: 'more' }, `Showing the ${MOST} of ${found.length} sessions with the most ephemeral znodes.`)));
+      found.length > MOST && el('p', { class: 'more' }, `Showing the ${MOST} of ${found.length} sessions with the most ephemeral znodes.`),
+      document.next && truncationNote('sessions'),
+      areRolesTruncated && truncationNote('lock holders, waiters or group members')));
     redraw(ended, () => card('Closed or expired', el('span', { class: 'quiet' }, 'since this member started'),
       document.ended.length === 0
         ? el('p', { class: 'quiet pad' }, 'None.')
@@ -50,8 +53,8 @@ export function sessionsPage(client, page, given = '') {
   const look = async () => {
     try {
       // An overloaded member may reject the listing of locks, and must still list its sessions.
-      const rolesOrFailure = readRoles(client).then((read) => [read, null], (failure) => [new Map(), failure]);
-      [{ document }, [roles, rolesFailure], { members }] = await Promise.all([client.read('sessions?limit=10000'), rolesOrFailure, readCluster(client)]);
+      const rolesOrFailure = readRoles(client).then((read) => [read, null], (failure) => [{ roles: new Map(), isTruncated: false }, failure]);
+      [{ document }, [{ roles, isTruncated: areRolesTruncated }, rolesFailure], { members }] = await Promise.all([client.read('sessions?limit=10000'), rolesOrFailure, readCluster(client)]);
       draw();
     } catch (failure) {
       redraw(open, () => refusal(failure));
@@ -66,7 +69,8 @@ export function sessionsPage(client, page, given = '') {
 }
 
 async function readRoles(client) {
-  return rolesBySession(...await Promise.all([listReadable(client, 'locks'), listReadable(client, 'groups')]));
+  const [locks, groups] = await Promise.all([listReadable(client, 'locks'), listReadable(client, 'groups')]);
+  return { roles: rolesBySession(locks.listed, groups.listed), isTruncated: locks.isTruncated || groups.isTruncated };
 }
 
 function row(client, session, roles, members, again) {
@@ -105,12 +109,13 @@ async function readEphemerals(client, id) {
   return rows.map(([path]) => path);
 }
 
-async function showEphemerals(client, { id }) {
+async function showEphemerals(client, { id, ephemerals }) {
   try {
     const paths = await readEphemerals(client, id);
     dialog('Ephemeral znodes', (form, close) => put(form, [
       el('p', { class: 'quiet' }, 'Session ', el('code', {}, id)),
       el('ul', { class: 'paths' }, paths.map((path) => el('li', { on: { click: close } }, pathLink(path)))),
+      ephemerals > paths.length && el('p', { class: 'quiet' }, `and ${ephemerals - paths.length} more`),
       el('div', { class: 'dialog-foot' }, button('Close', close, { class: 'primary' }))]));
   } catch (failure) {
     notice(failure.message, 'bad');
@@ -119,7 +124,7 @@ async function showEphemerals(client, { id }) {
 
 /** Lists what closing a session releases and deletes now. */
 async function readLosses(client, id) {
-  const [roles, paths] = await Promise.all([readRoles(client).then((all) => all.get(id) ?? []), readEphemerals(client, id)]);
+  const [roles, paths] = await Promise.all([readRoles(client).then((all) => all.roles.get(id) ?? []), readEphemerals(client, id)]);
   const lockNodes = new Set(roles.map(({ lockNode }) => lockNode));
   return [...roles.map(describeLoss), ...paths.filter((path) => !lockNodes.has(path)).map((path) => el('li', {}, 'Deletes ', el('bdi', { class: 'mono' }, path)))];
 }

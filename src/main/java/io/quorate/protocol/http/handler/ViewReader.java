@@ -49,18 +49,22 @@ public final class ViewReader {
       return new View<>(etag, 0, () -> document);
     }
 
-    /** Returns this view with {@code others} added by {@code merge}, and folded into its ETag. */
-    public View<T> with(List<? extends View<?>> others, UnaryOperator<T> merge) {
+    /**
+     * Returns this view with {@code others} added by {@code merge}, and folded into its ETag.
+     *
+     * @param isTruncated whether {@code merge} marks the document as incomplete
+     */
+    public View<T> with(
+        List<? extends View<?>> others, boolean isTruncated, UnaryOperator<T> merge) {
       var crc = new CRC32C();
       long bytes = dataBytes;
       for (View<?> other : others) {
         crc.update(other.etag.getBytes(StandardCharsets.UTF_8));
         bytes += other.dataBytes;
       }
+      String merged = others.isEmpty() ? etag : etag + "-" + Long.toHexString(crc.getValue());
       return new View<>(
-          others.isEmpty() ? etag : etag + "-" + Long.toHexString(crc.getValue()),
-          bytes,
-          () -> merge.apply(document.get()));
+          isTruncated ? merged + "-t" : merged, bytes, () -> merge.apply(document.get()));
     }
   }
 

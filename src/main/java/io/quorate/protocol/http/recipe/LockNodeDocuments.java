@@ -31,6 +31,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -88,29 +89,57 @@ final class LockNodeDocuments {
    */
   static ViewReader.View<Lock> locks(
       State state, ZPath root, HttpCaller caller, AcquisitionTimes acquisitionTimes) {
-    var locks = new ArrayList<ViewReader.View<Lock>>();
-    var holders = new ArrayList<LockNode>();
-    int listed = 0;
-    for (ZPath path : WaitQueue.findBelow(state, root, MAX_LISTED_NODES)) {
-      LockNodeDocuments lock = of(state, path, caller);
-      List<LockNode> lockNodes = lock.waitQueue.lockNodes(MAX_LISTED_NODES);
-      if (mode(lockNodes.getFirst()) != null && ViewReader.mayRead(caller, path, state)) {
-        listed += lockNodes.size();
-        if (listed > MAX_LISTED_NODES) {
-          break;
-        }
-        holders.addAll(lock.waitQueue.holders());
-        locks.add(lock.lock(acquisitionTimes));
-      }
-    }
+    Listing listing = list(state, root, caller, lockNodes -> mode(lockNodes.getFirst()) != null);
+    List<ViewReader.View<Lock>> locks =
+        listing.below().stream().map(lock -> lock.lock(acquisitionTimes)).toList();
     return of(state, root, caller)
         .lock(acquisitionTimes)
         .with(
             locks,
+            listing.isTruncated(),
             document -> {
-              acquisitionTimes.prefetch(state, holders);
-              return document.withLocks(locks.stream().map(lock -> lock.document().get()).toList());
+              acquisitionTimes.prefetch(
+                  state,
+                  listing.below().stream()
+                      .flatMap(lock -> lock.waitQueue.holders().stream())
+                      .toList());
+              return document.withLocks(
+                  locks.stream().map(lock -> lock.document().get()).toList(),
+                  listing.isTruncated());
             });
+  }
+
+  /**
+   * The locks or the groups below a path.
+   *
+   * @param isTruncated whether lock nodes at or below the path may be missing
+   */
+  private record Listing(List<LockNodeDocuments> below, boolean isTruncated) {}
+
+  /**
+   * @param isListed selects locks or groups by their lock nodes, of which there is at least one
+   */
+  private static Listing list(
+      State state, ZPath root, HttpCaller caller, Predicate<List<LockNode>> isListed) {
+    List<ZPath> paths = WaitQueue.findBelow(state, root, MAX_LISTED_NODES + 1);
+    List<LockNode> own = WaitQueue.of(state, root).lockNodes(MAX_LISTED_NODES + 1);
+    boolean isOwnTruncated = own.size() > MAX_LISTED_NODES && isListed.test(own);
+    var below = new ArrayList<LockNodeDocuments>();
+    int nodeCount = 0;
+    for (ZPath path : paths) {
+      LockNodeDocuments documents = of(state, path, caller);
+      List<LockNode> lockNodes = documents.waitQueue.lockNodes(MAX_LISTED_NODES + 1);
+      if (isListed.test(lockNodes) && ViewReader.mayRead(caller, path, state)) {
+        nodeCount += lockNodes.size();
+        if (nodeCount <= MAX_LISTED_NODES || below.isEmpty()) {
+          below.add(documents);
+        }
+        if (nodeCount > MAX_LISTED_NODES) {
+          return new Listing(below, /* isTruncated= */ true);
+        }
+      }
+    }
+    return new Listing(below, isOwnTruncated || paths.size() > MAX_LISTED_NODES);
   }
 
   private Lock lock(List<LockNode> lockNodes, AcquisitionTimes acquisitionTimes) {
@@ -130,7 +159,7 @@ final class LockNodeDocuments {
       }
     }
     return new Lock(
-        path.toString(), permits, holders, waiting, mayRelease(), lastGrantDocument(), null);
+        path.toString(), permits, holders, waiting, mayRelease(), lastGrantDocument(), null, null);
   }
 
   /** Whether the caller may force-release the lock by deleting other clients' lock nodes. */
@@ -249,7 +278,7 @@ final class LockNodeDocuments {
 
   ViewReader.View<Group> group() {
     List<LockNode> lockNodes = waitQueue.lockNodes(MAX_LISTED_NODES);
-    return view(lockNodes, () -> new Group(leader(), members(lockNodes), null, null));
+    return view(lockNodes, () -> new Group(leader(), members(lockNodes), null, null, null));
   }
 
   /** Lists each of the {@code changed} children as a member or as removed. */
@@ -267,7 +296,7 @@ final class LockNodeDocuments {
         removed.add(child.name());
       }
     }
-    var document = new Group(leader(), members(members), null, removed);
+    var document = new Group(leader(), members(members), null, removed, null);
     return ViewReader.View.of(document, LockRequests.contentEtag(document));
   }
 
@@ -276,29 +305,28 @@ final class LockNodeDocuments {
    * read.
    */
   static ViewReader.View<Group> groups(State state, ZPath root, HttpCaller caller) {
-    var groups = new ArrayList<ViewReader.View<ListedGroup>>();
-    int listed = 0;
-    for (ZPath path : WaitQueue.findBelow(state, root, MAX_LISTED_NODES)) {
-      LockNodeDocuments group = of(state, path, caller);
-      List<LockNode> lockNodes = group.waitQueue.lockNodes(MAX_LISTED_NODES);
-      if (lockNodes.stream().anyMatch(LockNodeDocuments::isGroupMember)
-          && ViewReader.mayRead(caller, path, state)) {
-        listed += lockNodes.size();
-        if (listed > MAX_LISTED_NODES) {
-          break;
-        }
-        groups.add(
-            group.view(
-                lockNodes,
-                () -> new ListedGroup(path.toString(), group.leader(), group.members(lockNodes))));
-      }
-    }
+    Listing listing =
+        list(
+            state,
+            root,
+            caller,
+            lockNodes -> lockNodes.stream().anyMatch(LockNodeDocuments::isGroupMember));
+    List<ViewReader.View<ListedGroup>> groups =
+        listing.below().stream().map(LockNodeDocuments::listedGroup).toList();
     return of(state, root, caller)
         .group()
         .with(
             groups,
+            listing.isTruncated(),
             document ->
-                document.withGroups(groups.stream().map(group -> group.document().get()).toList()));
+                document.withGroups(
+                    groups.stream().map(group -> group.document().get()).toList(),
+                    listing.isTruncated()));
+  }
+
+  private ViewReader.View<ListedGroup> listedGroup() {
+    List<LockNode> lockNodes = waitQueue.lockNodes(MAX_LISTED_NODES);
+    return view(lockNodes, () -> new ListedGroup(path.toString(), leader(), members(lockNodes)));
   }
 
   private static boolean isGroupMember(LockNode lockNode) {
@@ -339,7 +367,7 @@ final class LockNodeDocuments {
   }
 
   ViewReader.View<Group> leaderView() {
-    return view(leaders(), () -> new Group(leader(), null, null, null));
+    return view(leaders(), () -> new Group(leader(), null, null, null, null));
   }
 
   private List<LockNode> leaders() {

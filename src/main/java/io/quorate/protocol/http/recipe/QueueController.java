@@ -338,12 +338,13 @@ class QueueController implements QueueApi {
     List<ZPath> below;
     scanLock.lock();
     try {
-      below = ItemQueue.findBelow(state, root, MAX_LISTED_QUEUES);
+      below = ItemQueue.findBelow(state, root, MAX_LISTED_QUEUES + 1);
     } finally {
       scanLock.unlock();
     }
     var queues = new ArrayList<ViewReader.View<ListedQueue>>();
-    for (ZPath path : below) {
+    boolean isTruncated = below.size() > MAX_LISTED_QUEUES;
+    for (ZPath path : isTruncated ? below.subList(0, MAX_LISTED_QUEUES) : below) {
       if (ViewReader.mayRead(caller, path, state)) {
         ViewReader.View<Queue> queue = queue(state, path);
         ListedQueue document = queue.document().get().listedAt(path.toString());
@@ -351,7 +352,8 @@ class QueueController implements QueueApi {
       }
     }
     List<ListedQueue> listed = queues.stream().map(queue -> queue.document().get()).toList();
-    return queue(state, root).with(queues, document -> document.withQueues(listed));
+    return queue(state, root)
+        .with(queues, isTruncated, document -> document.withQueues(listed, isTruncated));
   }
 
   private static Queue document(ItemQueue.Depth depth, long oldestMs) {
@@ -362,6 +364,7 @@ class QueueController implements QueueApi {
         depth.delayed(),
         depth.oldestMs() == 0 ? null : oldestMs,
         settings(config.maxAttempts(), config.deadLetterQueue(), config.maxItems()),
-        /* queues= */ null);
+        /* queues= */ null,
+        /* truncated= */ null);
   }
 }

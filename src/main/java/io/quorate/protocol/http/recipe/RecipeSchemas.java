@@ -26,6 +26,8 @@ final class RecipeSchemas {
       "Name of the lock node: the client's ephemeral znode in the wait queue.";
   private static final String MEMBER_NODE = "Name of the member's ephemeral znode.";
   private static final String FENCING_TOKEN = "The fencing token.";
+  private static final String TRUNCATED =
+      "True if a listing stopped at its limit of 10,000 lock nodes or queues; otherwise absent.";
   private static final String DEAD_LETTER_QUEUE =
       "Path of the dead-letter queue, which receives an item after maxAttempts attempts.";
 
@@ -125,9 +127,11 @@ final class RecipeSchemas {
       @Schema(
               description =
                   "The locks below the path; present only in a response to /locks or /locks?path=.")
-          @Nullable List<Lock> locks) {
-    Lock withLocks(List<Lock> below) {
-      return new Lock(path, permits, holders, waiting, mayRelease, last, below);
+          @Nullable List<Lock> locks,
+      @Schema(description = TRUNCATED) @Nullable Boolean truncated) {
+    Lock withLocks(List<Lock> below, boolean isTruncated) {
+      return new Lock(
+          path, permits, holders, waiting, mayRelease, last, below, isTruncated ? true : null);
     }
   }
 
@@ -192,9 +196,10 @@ final class RecipeSchemas {
                       + " /groups?path=, without view=leader.")
           @Nullable List<ListedGroup> groups,
       @Schema(description = "With since: the places of the members that have left.")
-          @Nullable List<String> removed) {
-    Group withGroups(List<ListedGroup> below) {
-      return new Group(leader, members, below, removed);
+          @Nullable List<String> removed,
+      @Schema(description = TRUNCATED) @Nullable Boolean truncated) {
+    Group withGroups(List<ListedGroup> below, boolean isTruncated) {
+      return new Group(leader, members, below, removed, isTruncated ? true : null);
     }
   }
 
@@ -252,9 +257,10 @@ final class RecipeSchemas {
               description =
                   "The queues below the path; present only in a response to /queues or"
                       + " /queues?path=.")
-          @Nullable List<ListedQueue> queues) {
-    Queue withQueues(List<ListedQueue> below) {
-      return new Queue(ready, taken, delayed, oldestMs, settings, below);
+          @Nullable List<ListedQueue> queues,
+      @Schema(description = TRUNCATED) @Nullable Boolean truncated) {
+    Queue withQueues(List<ListedQueue> below, boolean isTruncated) {
+      return new Queue(ready, taken, delayed, oldestMs, settings, below, isTruncated ? true : null);
     }
 
     ListedQueue listedAt(String path) {
