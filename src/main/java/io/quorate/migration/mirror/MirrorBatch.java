@@ -257,9 +257,13 @@ final class MirrorBatch {
     Bytes data = event.data();
     String type = event.contentType();
     bytes += data == null ? 0 : data.size();
-    if (edits.find(path) == null) {
+    Znode existing = edits.find(path);
+    if (existing == null) {
       edits.create(path, data, type, acl, event.lifetime());
     } else {
+      if (acl.hasFewerReadersThan(existing.acl())) {
+        edits.setAcl(path, acl); // the history keeps a value with the ACL that it was written under
+      }
       if (!path.equals(mirror.into())) {
         edits.setLifetime(path, event.lifetime());
       }

@@ -2,7 +2,9 @@ package io.quorate.state.tree;
 
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -47,6 +49,25 @@ public record Acl(List<Entry> entries) {
   public boolean hasGranteeOf(Entry other) {
     return entries.stream()
         .anyMatch(entry -> entry.id().equals(other.id()) && entry.scheme().equals(other.scheme()));
+  }
+
+  /**
+   * Whether {@code other} lets all readers of this ACL read, and more. False if each has a reader
+   * that the other lacks, even though one client may have both identities.
+   */
+  public boolean hasFewerReadersThan(Acl other) {
+    return other.admitsReadersOf(this) && !admitsReadersOf(other);
+  }
+
+  private boolean admitsReadersOf(Acl other) {
+    return allows(READ, List.of()) || readers().containsAll(other.readers());
+  }
+
+  private Set<Identity> readers() {
+    return entries.stream()
+        .filter(entry -> (entry.perms & READ) != 0)
+        .map(entry -> new Identity(entry.scheme, entry.id))
+        .collect(Collectors.toSet());
   }
 
   /** Returns the total length of the schemes and IDs of all entries. */

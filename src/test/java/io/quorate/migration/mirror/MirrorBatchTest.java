@@ -11,6 +11,8 @@ import io.quorate.state.MirroredTree;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.apply.StateMachine;
+import io.quorate.state.history.Change;
+import io.quorate.state.history.History;
 import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.mvcc.KeyStep;
 import io.quorate.state.tree.Acl;
@@ -20,6 +22,8 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.io.IOException;
 import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -140,6 +144,40 @@ class MirrorBatchTest {
     assertThat(state.find(LEASE))
         .extracting(Znode::lifetime, Znode::czxid)
         .containsExactly(new Lifetime.Ttl(900), czxid);
+  }
+
+  @Test
+  void valueIsWrittenAfterTheNarrowerAclThatItArrivesWith() throws IOException {
+    var narrow = new Acl(List.of(new Acl.Entry(Acl.ALL, "x509", "CN=ann")));
+    Map<String, Object> fields =
+        Map.of(
+            "event",
+            "changed",
+            "path",
+            "/app/lease",
+            "pos",
+            "0x3.0",
+            "data",
+            "secret",
+            "ttlMs",
+            500,
+            "acl",
+            Json.acl(narrow));
+    MirrorBatch batch = newBatch();
+    batch.add(new SourceEvent(Json.parse(Json.bytes(fields))));
+
+    apply(batch.toCommand());
+
+    var aclsOfSecret = new ArrayList<Acl>();
+    for (History.Entries entries = state.history().entries(); entries.nextOffset(); ) {
+      for (Change change : entries.value().changes()) {
+        if (change.after() instanceof Znode version
+            && version.data().filter(Bytes.utf8("secret")::equals).isPresent()) {
+          aclsOfSecret.add(version.acl());
+        }
+      }
+    }
+    assertThat(aclsOfSecret).containsOnly(narrow);
   }
 
   /** A watch omits the deletion of a child that its user may no longer read. */

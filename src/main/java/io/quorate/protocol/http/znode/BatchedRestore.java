@@ -90,7 +90,14 @@ final class BatchedRestore {
             .skip(applied.results().size())
             .flatMap(batch -> batch.change().operations().stream())
             .toList();
-    return PreviewGuard.etagOf(remaining, whole.state());
+    // An applied batch may have given a znode an ACL that a remaining one replaces.
+    var afterLastWrite = new HashMap<ZPath, State>();
+    for (int i = 0; i < applied.results().size(); i++) {
+      for (Command.Op operation : batches.get(i).change().operations()) {
+        afterLastWrite.put(operation.path(), applied.results().get(i).state());
+      }
+    }
+    return PreviewGuard.etagOf(remaining, path -> afterLastWrite.getOrDefault(path, whole.state()));
   }
 
   /** Returns the gains, which are unknown if the caller lacks the permission to write. */

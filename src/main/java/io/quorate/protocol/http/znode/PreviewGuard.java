@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -41,11 +42,20 @@ record PreviewGuard(Precondition expected) {
 
   /** Returns the ETag of a restore: its changes, and the versions that they replace. */
   static String etagOf(List<Command.Op> operations, State state) {
-    return etagOf(
-        operations.stream().map(operation -> describe(operation, state)).filter(Objects::nonNull));
+    return etagOf(operations, path -> state);
   }
 
-  /** Must not depend on whether the earlier batches of the same restore are applied. */
+  /**
+   * @param stateOf returns the state with the version that is replaced at a path
+   */
+  static String etagOf(List<Command.Op> operations, Function<ZPath, State> stateOf) {
+    return etagOf(
+        operations.stream()
+            .map(operation -> describe(operation, stateOf.apply(operation.path())))
+            .filter(Objects::nonNull));
+  }
+
+  /** Must not depend on what the earlier batches of the same restore did to other znodes. */
   private static @Nullable String describe(Command.Op operation, State state) {
     ZPath path = operation.path();
     Znode node = state.find(path);

@@ -28,6 +28,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -41,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  * {@link LiveRecipes}.
  *
  * @param operations changes of lifetime first, then deletes, then creates and updates with parents
- *     before children, then sequence counter updates, then {@link DeferredAcls}
+ *     before children, then sequence counter updates, then {@link DeferredAcls}. A value may be
+ *     preceded by one of the {@link InterimAcls}
  * @param changes the deletes, creates and updates by path, as listed in the response
  * @param skipped the live recipes that differ from their earlier state and that the caller may
  *     read; at most {@link #MAX_CHANGES}
@@ -164,16 +166,19 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
     }
     long aclChars = 0;
     var sequences = new SequenceCounters();
+    var interimAcls = new InterimAcls();
     for (Difference difference : differences) {
       if (difference.before != null) {
         plan.restoreZnode(difference, difference.before, nowMs);
         difference.recordSequence(sequences, current, caller);
+        difference.recordInterimAcl(interimAcls, current, caller);
         aclChars += difference.aclChars();
       }
       if (difference.has(ZnodeAttribute.ACL)) {
         pendingAcls.remove(difference.path);
       }
     }
+    aclChars += interimAcls.chars();
     pendingAcls.forEach(
         (path, acl) -> plan.add("acl", new Command.SetAcl(path, acl, Precondition.NONE)));
     if (mode == Mode.ATOMIC && aclChars > MAX_ACL_CHARS) {
@@ -181,8 +186,8 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
     }
     checkChangeCount(plan.operations.size(), mode);
     plan.operations.addAll(sequences.operations());
-    return new RestorePlan(
-        DeferredAcls.rewrite(plan.operations, caller.identities()), plan.changes, plan.skipped);
+    List<Command.Op> operations = DeferredAcls.rewrite(plan.operations, caller.identities());
+    return new RestorePlan(interimAcls.rewrite(operations), plan.changes, plan.skipped);
   }
 
   /** Returns a plan that fails if one of its znodes changes after {@code current}. */
@@ -387,6 +392,18 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
       }
     }
 
+    void recordInterimAcl(InterimAcls interimAcls, State current, HttpCaller caller) {
+      boolean restoresValue = has(ZnodeAttribute.VALUE) || has(ZnodeAttribute.LIFETIME);
+      if (before != null
+          && after != null
+          && restoresValue
+          && has(ZnodeAttribute.ACL)
+          // Without it, the caller can at most confirm an ACL that a queue or lock imposes anyway.
+          && current.isAllowed(Acl.ADMIN, caller.identities(), path, after)) {
+        interimAcls.record(path, after.acl(), before.acl());
+      }
+    }
+
     /** Returns the size in characters of the ACL that must be restored. */
     long aclChars() {
       if (before == null || before.acl() == Acl.OPEN) {
@@ -498,12 +515,16 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
         case Outcome.Updated updated
             when changes.contains(document("create", updated.path())) -> {} // a deferred ACL
         case Outcome.Updated updated -> {
-          // A znode's data is restored before its ACL; see restoreZnode.
+          // Setting an ACL leaves the version and the mzxid as they are.
+          ZPath path = updated.path();
           int version = updated.stat().version();
-          Integer previous = versions.put(updated.path(), version);
           boolean isData =
-              updated.stat().mzxid() == zxid && (previous == null || previous != version);
-          changes.add(document(isData ? "set" : "acl", updated.path()));
+              updated.stat().mzxid() == zxid
+                  && !Objects.equals(versions.put(path, version), version);
+          if (isData) {
+            changes.remove(document("acl", path)); // an interim ACL
+          }
+          changes.add(document(isData ? "set" : "acl", path));
         }
         case Outcome.Counted counted -> {} // see SequenceCounters
         default -> throw new IllegalStateException("unexpected outcome of a restore: " + outcome);
