@@ -138,6 +138,12 @@
       <artifactId>ace-builds</artifactId>
       <version>1.41.0</version>
     </dependency>
+    <!-- The console's line diff (jsdiff). -->
+    <dependency>
+      <groupId>org.webjars.npm</groupId>
+      <artifactId>diff</artifactId>
+      <version>5.1.0</version>
+    </dependency>
     <!-- The console checks YAML by it, in the browser. -->
     <dependency>
       <groupId>org.webjars.npm</groupId>

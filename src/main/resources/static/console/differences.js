@@ -1,11 +1,15 @@
 /** What two texts differ in, and how a third takes the changes of both. */
 
+import { diffArrays } from '../webjars/diff/lib/index.mjs';
 import { el } from './dom.js';
 import { duplicateKeys, keysIn } from './duplicate-keys.js';
 import { isJson } from './value.js';
 
-/** Texts whose changed parts are longer than this are not compared line by line: it would take seconds. */
-const MOST_COMPARED_LINES = 1_500;
+/** The most insertions and deletions that a diff searches for. Beyond that, it would take seconds. */
+const MAX_EDIT_LENGTH = 1_000;
+
+/** Lowers that limit for long texts: a diff compares up to (parts × edit length) pairs. */
+const MAX_COMPARISONS = 20_000_000;
 
 /** How a merged text marks a place that both writers changed; as Git does. */
 const MARK = { yours: '<<<<<<< yours', between: '=======', theirs: '>>>>>>> theirs' };
@@ -107,7 +111,13 @@ function same(a, b) {
   return a.length === b.length && a.every((part, i) => part === b[i]);
 }
 
-/** A longest common subsequence: the index in `a` of each part that stays, and its index in `b`. */
+/**
+ * The index in `a` of each part that stays, and its index in `b`. If the diff exceeds its limit, only the equal start and end stay.
+ *
+ * @param {string[]} a
+ * @param {string[]} b
+ * @return {Map<number, number>}
+ */
 function common(a, b) {
   const pairs = new Map();
   let start = 0;
@@ -115,33 +125,45 @@ function common(a, b) {
   while (start < endA && start < endB && a[start] === b[start]) {
     pairs.set(start, start++);
   }
-  const after = [];
   while (endA > start && endB > start && a[endA - 1] === b[endB - 1]) {
-    after.push([--endA, --endB]);
+    pairs.set(--endA, --endB);
   }
-  if ((endA - start) * (endB - start) <= MOST_COMPARED_LINES ** 2) {
-    longest(a, b, start, endA, endB, pairs);
+  for (const [i, j] of unchangedIndexes(a.slice(start, endA), b.slice(start, endB))) {
+    pairs.set(start + i, start + j);
   }
-  after.reverse().forEach(([i, j]) => pairs.set(i, j));
   return pairs;
 }
 
-function longest(a, b, start, endA, endB, pairs) {
-  const width = endB - start + 1;
-  const length = new Uint32Array((endA - start + 1) * width);
-  const at = (i, j) => (i - start) * width + j - start;
-  for (let i = endA - 1; i >= start; i--) {
-    for (let j = endB - 1; j >= start; j--) {
-      length[at(i, j)] = a[i] === b[j] ? length[at(i + 1, j + 1)] + 1 : Math.max(length[at(i + 1, j)], length[at(i, j + 1)]);
-    }
-  }
-  for (let i = start, j = start; i < endA && j < endB;) {
-    if (a[i] === b[j]) {
-      pairs.set(i++, j++);
-    } else if (length[at(i + 1, j)] >= length[at(i, j + 1)]) {
-      i++;
+/**
+ * @param {string[]} a
+ * @param {string[]} b
+ * @return {Generator<[number, number]>} the indexes in `a` and `b` of each unchanged part; none if the diff exceeds its limit
+ */
+function* unchangedIndexes(a, b) {
+  // Parts that only one side has cannot match. Without them, a large paste or rewrite stays within the limit.
+  const [inA, inB] = [indexesAlsoIn(a, b), indexesAlsoIn(b, a)];
+  const maxEditLength = Math.min(MAX_EDIT_LENGTH, Math.ceil(MAX_COMPARISONS / (inA.length + inB.length)));
+  const changes = diffArrays(inA.map((i) => a[i]), inB.map((j) => b[j]), { maxEditLength }) ?? [];
+  let [i, j] = [0, 0];
+  for (const { added, removed, count } of changes) {
+    if (added) {
+      j += count;
+    } else if (removed) {
+      i += count;
     } else {
-      j++;
+      for (let n = 0; n < count; n++) {
+        yield [inA[i++], inB[j++]];
+      }
     }
   }
+}
+
+/**
+ * @param {string[]} parts
+ * @param {string[]} others
+ * @return {number[]}
+ */
+function indexesAlsoIn(parts, others) {
+  const known = new Set(others);
+  return [...parts.keys()].filter((i) => known.has(parts[i]));
 }

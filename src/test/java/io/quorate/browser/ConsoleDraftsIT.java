@@ -40,6 +40,28 @@ class ConsoleDraftsIT extends ConsoleActionTestBase {
   }
 
   @Test
+  void mergeSeparatesALargePasteButNotALargeReordering() throws Exception {
+    edit("/drafts/large", "old", "new");
+
+    String conflicts =
+        browser
+            .run(
+                """
+                const { merged } = await import('./console/differences.js');
+                const lines = (name) => Array.from({ length: 5000 }, (_, i) => name + i);
+                const base = lines('line ');
+                const theirs = base.with(2500, 'changed');
+                return [
+                  [...lines('first '), ...base, ...lines('last ')],
+                  base.toReversed(),
+                  [...base.slice(0, 2000).reverse(), ...base.slice(2000)],
+                ].map((yours) => merged(...[base, ['top', ...yours], theirs].map((text) => text.join('\\n'))).conflicts).join();""")
+            .asString();
+
+    assertThat(conflicts).isEqualTo("0,1,0");
+  }
+
+  @Test
   void conflictShowsTheCurrentDraft() throws Exception {
     edit("/drafts/lagging", "old", "first");
     put("/drafts/lagging", "theirs");

@@ -26,7 +26,8 @@ class ConsoleConfiguration implements WebMvcConfigurer {
     "/console.js",
     "/console/**",
     "/favicon.svg",
-    "/webjars/ace-builds/**"
+    "/webjars/ace-builds/**",
+    "/webjars/diff/**"
   };
 
   /**

@@ -76,6 +76,8 @@ class PathPrefixTest {
 
     assertThat(send(mode, "GET", "/quorate/", "").text()).contains("console.js");
     assertThat(send(mode, "GET", "/quorate/console.js", "").status()).isEqualTo(200);
+    assertThat(send(mode, "GET", "/quorate/webjars/diff/lib/index.mjs", "").text())
+        .contains("diffArrays");
     assertThat(send(mode, "GET", page, "").text()).as(page).contains("Swagger UI");
     assertThat(send(mode, "GET", script, "").text()).contains("/quorate/v3/api-docs");
     JsonNode servers = send(mode, "GET", "/quorate/v3/api-docs", "").json().path("servers");
