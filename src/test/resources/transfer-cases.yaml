@@ -169,6 +169,12 @@
 - {name: import rejects an ephemeral znode, import: '{"path":"/a","mode":"ephemeral"}', error: not one of}
 - {name: import rejects a tree, import: '{"path":"/a","children":[]}', error: view=tree}
 - {name: import rejects Latin-1, import: '{"path":"/é"}', encoding: ISO-8859-1, error: not valid UTF-8}
+- {name: import rejects UTF-16LE without a BOM, import: '{"path":"/a"}', encoding: UTF-16LE, error: not valid UTF-8}
+- {name: import rejects UTF-16BE without a BOM, import: '{"path":"/a"}', encoding: UTF-16BE, error: not valid UTF-8}
+- name: import accepts a little-endian BOM and a replacement character
+  import: "\uFEFF{\"path\":\"/a\",\"data\":\"\uFFFD\"}"
+  encoding: UTF-16LE
+  after: {a: "\uFFFD"}
 - {name: import rejects an empty file, import: "\n", error: is empty}
 
 - name: export writes attributes and omits ephemeral znodes

@@ -9,6 +9,8 @@ import { fromBase64 } from './value.js';
  *   acl?: AclEntry[], mode?: string, ttl?: string | number | null, sequence?: number}} ExportRecord `bytes` is null for a line without data
  */
 
+const ENCODINGS_BY_BOM = new Map([[0xfeff, 'UTF-16BE'], [0xfffe, 'UTF-16LE']]);
+
 /** @type {Record<string, [string, (value: any) => boolean]>} */
 const FIELDS = {
   path: ['a string', (value) => typeof value === 'string'],
@@ -25,12 +27,12 @@ const FIELDS = {
 };
 
 /**
- * @param {Blob} file
+ * @param {File} file
  * @param {string} root the znode that the root of the export is imported as
  * @return {Promise<Map<string, ExportRecord>>} by absolute path
  */
 export async function readExportFile(file, root) {
-  const text = decode(new Uint8Array(await file.arrayBuffer()));
+  const text = await readText(file);
   if (/^\s*\[/.test(text)) {
     throw new Error('The file is a JSON array, not JSON Lines. Import a Consul export with “quorate import”.');
   }
@@ -56,20 +58,27 @@ export async function readExportFile(file, root) {
 }
 
 /**
- * Decodes UTF-8 or UTF-16. Guessing another encoding could silently alter names and passwords.
+ * Reads UTF-8, or UTF-16 with a byte order mark (BOM), as the CLI's `TextFile` does. Guessing could silently alter names and passwords,
+ * and so could `FileReader`, which replaces malformed bytes.
  *
- * @param {Uint8Array} bytes
- * @return {string}
+ * @param {File} file
+ * @return {Promise<string>}
  */
-function decode(bytes) {
-  const [first, second] = bytes;
-  const isBigEndian = first === 0 || (first === 0xfe && second === 0xff);
-  const isLittleEndian = second === 0 || (first === 0xff && second === 0xfe);
+async function readText(file) {
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const encoding = ENCODINGS_BY_BOM.get((bytes[0] << 8) | bytes[1]) ?? 'UTF-8';
+  const invalidText = new Error(`${file.name} is not valid ${encoding} text; save the file as UTF-8.`);
+  let text;
   try {
-    return new TextDecoder(isBigEndian ? 'utf-16be' : isLittleEndian ? 'utf-16le' : 'utf-8', { fatal: true }).decode(bytes);
+    text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch {
-    throw new Error('The file is not valid UTF-8 text; save the file as UTF-8.');
+    throw invalidText;
   }
+  // NUL is well-formed, but means UTF-32, or UTF-16 without a BOM.
+  if (text.includes('\0')) {
+    throw invalidText;
+  }
+  return text;
 }
 
 /**
