@@ -2,6 +2,7 @@ package io.quorate.cli.client;
 
 import io.quorate.cli.client.TokenSource.Token;
 import io.quorate.client.ClientTlsFiles;
+import io.quorate.storage.files.TextValues;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.URLDecoder;
@@ -39,13 +40,6 @@ public record ConnectionSettings(
   private static final List<String> TOKEN_SETTINGS =
       List.of("token", "token-file", "token-command");
   private static final String DEFAULT_SERVER = "http://localhost:8080";
-
-  /**
-   * Leading and trailing whitespace and invisible characters, common in text pasted from a web page
-   * or a chat.
-   */
-  private static final Pattern SURROUNDING_WHITESPACE =
-      Pattern.compile("^[\\s\\p{Z}\\p{Cf}]+|[\\s\\p{Z}\\p{Cf}]+$");
 
   /**
    * Host and port, with optional credentials. Allows underscores, which Docker host names contain.
@@ -200,11 +194,11 @@ public record ConnectionSettings(
   static String sanitize(String name, String value) {
     String text = value.replaceFirst("^\ufeff", "").replaceFirst("[\r\n]+$", "");
     if (!name.toLowerCase(Locale.ROOT).endsWith("user")) { // a password may end with a space
-      text = SURROUNDING_WHITESPACE.matcher(text).replaceAll("");
+      text = TextValues.strip(text);
     }
     boolean isShellCommand = name.toLowerCase(Locale.ROOT).endsWith("command");
-    if (!isShellCommand && text.matches("(?s)\".*\"|'.*'") && text.length() > 1) {
-      text = text.substring(1, text.length() - 1);
+    if (!isShellCommand) {
+      text = TextValues.unquote(text);
     }
     if (text.isEmpty()) {
       throw CliException.failed(name + " is empty: set a value or remove it");

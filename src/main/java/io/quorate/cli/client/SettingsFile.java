@@ -1,6 +1,8 @@
 package io.quorate.cli.client;
 
 import io.quorate.storage.files.TextFile;
+import io.quorate.storage.files.TextValues;
+import io.quorate.storage.files.UserEntry;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
@@ -58,9 +60,9 @@ final class SettingsFile {
     var settings = new HashMap<String, String>();
     for (int i = 0; i < lines.size(); i++) {
       String location = "line " + (i + 1) + " of " + file;
-      String line = lines.get(i).stripLeading();
+      String line = TextValues.strip(lines.get(i));
       while (line.endsWith(",\\") && i + 1 < lines.size()) { // continuation of a server list
-        line = line.substring(0, line.length() - 1) + lines.get(++i).stripLeading();
+        line = line.substring(0, line.length() - 1) + TextValues.strip(lines.get(++i));
       }
       // Properties would drop the single backslashes of a password or a Windows path.
       Properties escaped = parse(BACKSLASH.matcher(line).replaceAll("$0$1"));
@@ -77,8 +79,11 @@ final class SettingsFile {
         // All backslashes of a command belong to the shell.
         Properties parsed =
             name.equals("token-command") ? parse(line.replace("\\", "\\\\")) : escaped;
-        settings.put(
-            name, ConnectionSettings.sanitize(location + ", " + name, parsed.getProperty(key, "")));
+        String value = parsed.getProperty(key, "");
+        if (name.equals("user")) {
+          value = UserEntry.parse(value).map(u -> u.name() + ":" + u.password()).orElse(value);
+        }
+        settings.put(name, ConnectionSettings.sanitize(location + ", " + name, value));
       }
     }
     return settings;

@@ -3,6 +3,7 @@ package io.quorate.cli.client;
 import io.quorate.cli.client.TokenSource.Token;
 import io.quorate.cli.process.ChildProcesses;
 import io.quorate.storage.files.TextFile;
+import io.quorate.storage.files.TextValues;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -100,7 +101,7 @@ final class TokenLoaders {
       token =
           content.length > MAX_TOKEN_BYTES
               ? ""
-              : TextFile.read(new ByteArrayInputStream(content)).strip();
+              : TextValues.clean(TextFile.read(new ByteArrayInputStream(content)));
     } catch (IOException e) {
       throw CliException.failed(source + " cannot be read: " + CliException.reason(e));
     }

@@ -2,6 +2,8 @@ package io.quorate.security.auth;
 
 import io.quorate.state.tree.Identity;
 import io.quorate.storage.files.TextFile;
+import io.quorate.storage.files.TextValues;
+import io.quorate.storage.files.UserEntry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,9 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import javax.security.auth.Subject;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.CallbackHandler;
@@ -33,8 +32,6 @@ import javax.security.sasl.Sasl;
 import javax.security.sasl.SaslException;
 import javax.security.sasl.SaslServer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * SASL authentication for ZooKeeper clients: DIGEST-MD5 with a password file, and Kerberos with a
@@ -45,11 +42,6 @@ import org.slf4j.LoggerFactory;
  * <p>Source: ZooKeeper's {@code ZooKeeperSaslServer} and {@code SaslServerCallbackHandler}.
  */
 public final class SaslAuthenticator {
-  private static final Logger LOG = LoggerFactory.getLogger(SaslAuthenticator.class);
-
-  private static final Pattern PADDING_OR_QUOTE =
-      Pattern.compile("^[\\s\\p{Z}\\p{Cf}\"']|[\\s\\p{Z}\\p{Cf}\"']$");
-
   /** The DIGEST-MD5 service name, which all clients send regardless of the server's name. */
   private static final String SERVICE = "zookeeper";
 
@@ -66,7 +58,6 @@ public final class SaslAuthenticator {
 
   private final Optional<Path> users;
   private final Optional<Service> service;
-  private final AtomicReference<Set<String>> reportedUsers = new AtomicReference<>(Set.of());
 
   /**
    * This member's Kerberos service credentials.
@@ -121,37 +112,9 @@ public final class SaslAuthenticator {
                 ? Optional.of(new Service(kerberos.get(), logIn(kerberos.get())))
                 : Optional.empty());
     if (users.isPresent()) {
-      authenticator.readUsers(users.get());
+      passwords(users.get()); // reports an invalid file at startup
     }
     return authenticator;
-  }
-
-  /**
-   * Reads the passwords, and logs each user that has become suspect since the last read. Such a
-   * line is neither trimmed nor rejected, because a client may use exactly that password.
-   */
-  private Map<String, String> readUsers(Path file) throws IOException {
-    Map<String, String> passwords = passwords(file);
-    Set<String> suspects =
-        passwords.entrySet().stream()
-            .filter(user -> isPaddedOrQuoted(user.getKey()) || isPaddedOrQuoted(user.getValue()))
-            .map(Map.Entry::getKey)
-            .collect(Collectors.toSet());
-    Set<String> reported = reportedUsers.getAndSet(suspects);
-    for (String name : suspects) {
-      if (!reported.contains(name)) {
-        LOG.warn(
-            "SASL user name or password begins or ends with whitespace or a quote, which is part of"
-                + " it: user={}, file={}; remove it unless the client sends it too",
-            name.strip(),
-            file);
-      }
-    }
-    return passwords;
-  }
-
-  private static boolean isPaddedOrQuoted(String text) {
-    return PADDING_OR_QUOTE.matcher(text).find();
   }
 
   /** Starts a SASL exchange with a client. */
@@ -200,7 +163,7 @@ public final class SaslAuthenticator {
               SERVICE,
               DIGEST_HOST,
               null,
-              new ServerCallbackHandler(readUsers(users.get()), Set.of())));
+              new ServerCallbackHandler(passwords(users.get()), Set.of())));
     } catch (IOException e) {
       throw new SaslException(e.getMessage(), e);
     }
@@ -269,20 +232,22 @@ public final class SaslAuthenticator {
     }
   }
 
+  /** Reads the passwords by user name. Of several lines for one user, the last applies. */
   private static Map<String, String> passwords(Path file) throws IOException {
     requireOwnerOnly(file);
     var passwords = new HashMap<String, String>();
     try (TextFile text = TextFile.open(file)) {
       for (String line = text.next(); line != null; line = text.next()) {
-        if (line.isBlank() || line.stripLeading().startsWith("#")) {
+        String content = TextValues.strip(line);
+        if (content.isBlank() || content.startsWith("#")) {
           continue;
         }
-        int colon = line.indexOf(':');
-        if (colon <= 0) {
+        Optional<UserEntry> user = UserEntry.parse(line);
+        if (user.isEmpty()) {
           throw new IOException(
               "line " + text.lineNumber() + " is not in the format name:password");
         }
-        passwords.put(line.substring(0, colon), line.substring(colon + 1));
+        passwords.put(user.get().name(), user.get().password());
       }
     } catch (IOException e) {
       throw new IOException(file + " cannot be read: " + e.getMessage(), e);

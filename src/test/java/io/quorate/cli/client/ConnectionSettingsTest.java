@@ -81,9 +81,30 @@ class ConnectionSettingsTest {
                 + "/no-such-directory/ca.crt cannot be read: no such file or directory");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "user=bob:pw \t",
+        "\u00a0user = bob : pw\u200b",
+        "user=\"bob:pw\" ",
+        "user=bob:'pw'",
+        "user=\"bob\":\"pw\""
+      })
+  void paddingAndQuotesOfAUserInTheFileAreIgnored(String line) {
+    assertThat(user(of(Map.of(), line))).isEqualTo("bob:pw");
+  }
+
+  @Test
+  void spaceAfterABackslashIsIgnored() {
+    assertThat(SettingsFile.read("config", List.of("server=a:1,\\ ", " b:2 ", "user=bob:pw\\ ")))
+        .isEqualTo(Map.of("server", "a:1,b:2", "user", "bob:pw\\"));
+  }
+
   @Test
   void passwordKeepsSpecialCharacters() {
-    assertThat(user(of(Map.of(), "user=bob:pa\\ss "))).isEqualTo("bob:pa\\ss ");
+    assertThat(user(of(Map.of(), "user=\"bob:pa\\ss \""))).isEqualTo("bob:pa\\ss ");
+    assertThat(user(of(Map.of(), "user=\"bob:\"pw\"\""))).isEqualTo("bob:\"pw\"");
+    assertThat(user(of(Map.of("QUORATE_USER", "bob:'pw' ")))).isEqualTo("bob:'pw' ");
     assertThat(user(of(Map.of(), "user=bob:pa\\\\ss"))).isEqualTo("bob:pa\\ss");
     assertThat(user(of(Map.of("QUORATE_USER", "jörg:g=h#i")))).isEqualTo("jörg:g=h#i");
   }

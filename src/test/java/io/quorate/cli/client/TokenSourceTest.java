@@ -57,6 +57,13 @@ class TokenSourceTest {
   }
 
   @Test
+  void paddingAndQuotesInATokenFileAreIgnored(@TempDir Path dir) throws IOException {
+    Path file = Files.writeString(dir.resolve("token"), "\"secret\"\u00a0\r\n");
+
+    assertThat(token(Map.of(), "token-file=" + file)).isEqualTo("secret");
+  }
+
+  @Test
   void configuredTokenIsReadAgainOnlyForTheSameServer() {
     var file = new AtomicReference<>(Map.of("server", "a", "token", "one"));
     TokenSource first =

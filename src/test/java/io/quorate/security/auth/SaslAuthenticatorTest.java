@@ -3,9 +3,6 @@ package io.quorate.security.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.quorate.state.tree.Identity;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
@@ -29,7 +26,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.slf4j.LoggerFactory;
 
 class SaslAuthenticatorTest {
   @TempDir Path directory;
@@ -68,7 +64,6 @@ class SaslAuthenticatorTest {
     assertThat(authenticate(users, "alice", "secret")).isPresent();
   }
 
-  /** A user name may also start with {@code #}, so a line that contains a colon defines a user. */
   @Test
   void commentIsNoLogin() throws Exception {
     String text = "# name:password\n\nalice:se#cret\n#bob:secret\n  #eve:secret\n  # a remark\n";
@@ -84,29 +79,41 @@ class SaslAuthenticatorTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"hunter2 ", " hunter2", "hunter2\u00a0", "\"hunter2\"", "'hunter2'"})
-  void paddedOrQuotedPasswordAddedLaterIsLoggedOnceAndStaysLiteral(String password)
-      throws Exception {
-    Path users = writeUsersFile("alice:secret\n", StandardCharsets.UTF_8);
-    SaslAuthenticator authenticator = SaslAuthenticator.open(Optional.of(users), Optional.empty());
-    var logger = (Logger) LoggerFactory.getLogger(SaslAuthenticator.class);
-    var log = new ListAppender<ILoggingEvent>();
-    log.start();
-    logger.addAppender(log);
-    try {
-      writeUsersFile("alice:secret\nbob:" + password + "\n", StandardCharsets.UTF_8);
+  @ValueSource(
+      strings = {
+        "bob:hunter2 \t",
+        "  bob : hunter2",
+        "\ufeffbob:hunter2\u00a0",
+        "bob:\"hunter2\" ",
+        "bob:'hunter2'",
+        "bob:“hunter2”",
+        "\"bob\": \"hunter2\"",
+        "\"bob:hunter2\" "
+      })
+  void paddingAndQuotesAreIgnored(String line) throws Exception {
+    Path users = writeUsersFile("alice:secret\n\u00a0\n" + line + "\n", StandardCharsets.UTF_8);
 
-      authenticator.newLogin().evaluate(new byte[0]);
-      authenticator.newLogin().evaluate(new byte[0]);
-    } finally {
-      logger.detachAppender(log);
-    }
+    assertThat(authenticate(users, "bob", "hunter2")).contains(new Identity("sasl", "bob"));
+  }
 
-    assertThat(log.list).hasSize(1);
-    assertThat(log.list.getFirst().getFormattedMessage())
-        .contains("user=bob", users.toString())
-        .doesNotContain("hunter2");
+  @ParameterizedTest
+  @ValueSource(strings = {"a b", "\"ab", "ab'", "\"ab'", "\"", "a:\"b\"", "a\\b #c"})
+  void innerSpacesAndUnpairedQuotesAreLiteral(String password) throws Exception {
+    Path users = writeUsersFile("bob:" + password, StandardCharsets.UTF_8);
+
     assertThat(authenticate(users, "bob", password)).isPresent();
+  }
+
+  /** With both lines, one file serves the members of this release and of the previous one. */
+  @ParameterizedTest
+  @ValueSource(strings = {" hunter2 ", "\"hunter2\"", "'hunter2'"})
+  void quotedLineIsLiteralAndOverridesAnEarlierOne(String password) throws Exception {
+    String text = "bob:" + password + "\n\"bob:" + password + "\"\n";
+    Path users = writeUsersFile(text, StandardCharsets.UTF_8);
+
+    assertThat(authenticate(users, "bob", password)).contains(new Identity("sasl", "bob"));
+    assertThatThrownBy(() -> authenticate(users, "bob", "hunter2"))
+        .isInstanceOf(SaslException.class);
   }
 
   @Test
