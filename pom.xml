@@ -768,6 +768,7 @@
                   <include>io.microraft:microraft</include>
                   <include>com.h2database:h2</include>
                   <include>com.dynatrace.hash4j:hash4j</include>
+                  <include>com.google.protobuf:protobuf-java</include>
                 </includes>
               </artifactSet>
               <relocations>
@@ -782,6 +783,10 @@
                 <relocation>
                   <pattern>com.dynatrace</pattern>
                   <shadedPattern>io.quorate.embedded.dynatrace</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>com.google.protobuf</pattern>
+                  <shadedPattern>io.quorate.embedded.protobuf</shadedPattern>
                 </relocation>
               </relocations>
               <filters combine.self="override">
@@ -809,6 +814,7 @@
                   <excludes>
                     <exclude>META-INF/**</exclude>
                     <exclude>module-info.class</exclude>
+                    <exclude>google/**</exclude>
                   </excludes>
                 </filter>
               </filters>

@@ -368,6 +368,7 @@ class ArchitectureTest {
         "io.quorate.protocol.dns",
         "io.quorate.server.discovery", // parses IP addresses without resolving names
         "io.quorate.security.tls", // likewise, and buffers the input of TLS handlers
+        "io.quorate.app.warmup", // encodes and decodes HTTP/2 frames
         "io.quorate.protocol.zookeeper..",
         "io.quorate.consensus.transport..",
         "io.quorate.protocol.etcd");
@@ -414,7 +415,7 @@ class ArchitectureTest {
         "io.quorate.app..");
     assertConfined("io.micrometer..", "io.quorate.app..");
     assertConfined("io.vertx..", "io.quorate.protocol.etcd..");
-    assertConfined("com.google.protobuf..", "io.quorate.protocol.etcd..");
+    assertConfined("com.google.protobuf..", "io.quorate.protocol.etcd..", "io.quorate.state.bytes");
   }
 
   /**
@@ -509,6 +510,7 @@ class ArchitectureTest {
                         "java.io",
                         "java.time",
                         "com.dynatrace.hash4j..",
+                        "com.google.protobuf",
                         "org.jspecify..")
                     .or(DescribedPredicate.describe("arrays", JavaClass::isArray))
                     .or(DescribedPredicate.describe("primitives", JavaClass::isPrimitive))));

@@ -12,9 +12,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decodes the output of a {@link ByteWriter}. Every length is checked against the remaining input
  * before memory is allocated, so a corrupt length cannot cause a large allocation. Not thread-safe.
- *
- * <p>Errors from decoding accounts are copied into the rejection of a key step, so the messages of
- * the varint, length and end-of-input checks are part of the replicated state and must not change.
  */
 public final class ByteReader {
   private byte[] buffer;

@@ -1,16 +1,20 @@
 package io.quorate.state.bytes;
 
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.WireFormat;
 import io.quorate.state.tree.Bytes;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A parsed message in the protobuf wire format. An absent field reads as 0 or empty. Immutable. */
+/**
+ * A parsed protobuf message. An absent field reads as 0 or empty. Immutable.
+ *
+ * <p>Apply depends on which input is accepted and how it reads, so neither may change. Unlike in a
+ * generated message or an {@code UnknownFieldSet}, a group is an error, any field number is valid,
+ * a varint's first value counts, and a value of the wrong wire type reads as 0 or empty.
+ */
 public final class ProtobufMessage {
-  static final int VARINT = 0;
-  static final int LENGTH_DELIMITED = 2;
-  private static final int FIXED_64 = 1;
-  private static final int FIXED_32 = 5;
-
   private final List<Field> fields;
 
   private record Field(long number, long varint, Bytes content) {}
@@ -22,28 +26,42 @@ public final class ProtobufMessage {
   /**
    * Parses one level of a message. Fixed-width fields are skipped.
    *
-   * @param description names the content in the error for an unknown wire type
+   * @param description names the content in the error
    */
   public static ProtobufMessage parse(Bytes bytes, String description) throws MalformedException {
-    ByteReader in = ByteReader.wrap(bytes.backingArray(), 0, bytes.size());
+    CodedInputStream in = CodedInputStream.newInstance(bytes.backingArray());
     var fields = new ArrayList<Field>();
-    while (!in.isAtEnd()) {
-      long tag = in.readVarint();
-      switch ((int) tag & 7) {
-        case VARINT -> fields.add(new Field(tag >>> 3, in.readVarint(), Bytes.EMPTY));
-        case LENGTH_DELIMITED -> fields.add(new Field(tag >>> 3, 0, Bytes.wrap(in.readBlock())));
-        case FIXED_64 -> in.readFixed64();
-        case FIXED_32 -> skip(in, Integer.BYTES);
-        default -> throw new MalformedException(description + ": unknown tag " + tag);
+    try {
+      while (!in.isAtEnd()) {
+        // readTag() and readByteArray() would truncate the tag and the length to 32 bits.
+        long tag = readVarint(in, bytes);
+        long number = tag >>> 3;
+        switch (WireFormat.getTagWireType((int) tag)) {
+          case WireFormat.WIRETYPE_VARINT ->
+              fields.add(new Field(number, readVarint(in, bytes), Bytes.EMPTY));
+          case WireFormat.WIRETYPE_LENGTH_DELIMITED -> {
+            int length = Math.clamp(readVarint(in, bytes), -1, Integer.MAX_VALUE);
+            fields.add(new Field(number, 0, Bytes.wrap(in.readRawBytes(length))));
+          }
+          case WireFormat.WIRETYPE_FIXED64 -> in.skipRawBytes(Long.BYTES);
+          case WireFormat.WIRETYPE_FIXED32 -> in.skipRawBytes(Integer.BYTES);
+          default -> throw new MalformedException(description + ": unknown tag " + tag);
+        }
       }
+    } catch (IOException e) {
+      throw new MalformedException(description + ": a field is truncated or malformed");
     }
     return new ProtobufMessage(fields);
   }
 
-  private static void skip(ByteReader in, int count) throws MalformedException {
-    for (int i = 0; i < count; i++) {
-      in.readByte();
+  /** The library ignores the continuation bit of the 10th byte if that byte is odd. */
+  private static long readVarint(CodedInputStream in, Bytes input) throws IOException {
+    long value = in.readRawVarint64();
+    boolean continues = input.backingArray()[in.getTotalBytesRead() - 1] < 0;
+    if (continues) {
+      throw new IOException("a varint exceeds 10 bytes");
     }
+    return value;
   }
 
   /** Returns the first value of a varint field. */

@@ -1,19 +1,29 @@
 package io.quorate.state.bytes;
 
+import com.google.protobuf.CodedOutputStream;
 import io.quorate.state.tree.Bytes;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
 
-/** Encodes a message in the protobuf wire format, with fields in call order. Not thread-safe. */
+/**
+ * Encodes a protobuf message with its fields in call order. Digests cover the bytes, and the
+ * serialization of generated messages is not guaranteed to be stable. Not thread-safe.
+ */
 public final class ProtobufWriter {
-  private final ByteWriter out;
+  private final List<Field> fields = new ArrayList<>();
+  private int size;
 
-  public ProtobufWriter(int expectedBytes) {
-    out = new ByteWriter(expectedBytes);
+  private interface Field {
+    void writeTo(CodedOutputStream out) throws IOException;
   }
 
   /** Writes a varint field, unless it is 0. */
   public ProtobufWriter number(int field, long value) {
     if (value != 0) {
-      out.writeVarint(field << 3 | ProtobufMessage.VARINT).writeVarint(value);
+      size += CodedOutputStream.computeInt64Size(field, value);
+      fields.add(out -> out.writeInt64(field, value));
     }
     return this;
   }
@@ -25,11 +35,24 @@ public final class ProtobufWriter {
 
   /** Writes a nested message or an element of a repeated field, even if it is empty. */
   public ProtobufWriter element(int field, Bytes value) {
-    out.writeVarint(field << 3 | ProtobufMessage.LENGTH_DELIMITED).writeBlock(value.backingArray());
+    size += CodedOutputStream.computeByteArraySize(field, value.backingArray());
+    fields.add(out -> out.writeByteArray(field, value.backingArray()));
     return this;
   }
 
   public Bytes toBytes() {
-    return Bytes.wrap(out.toArray());
+    if (fields.isEmpty()) {
+      return Bytes.EMPTY; // a member without etcd users starts without loading the library
+    }
+    byte[] encoded = new byte[size];
+    CodedOutputStream out = CodedOutputStream.newInstance(encoded);
+    try {
+      for (Field field : fields) {
+        field.writeTo(out);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("the fields exceed their computed size", e);
+    }
+    return Bytes.wrap(encoded);
   }
 }

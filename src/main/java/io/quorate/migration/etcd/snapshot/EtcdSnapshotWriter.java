@@ -100,7 +100,7 @@ public final class EtcdSnapshotWriter {
     long remaining = lease.remainingSeconds() < lease.ttlSeconds() ? lease.remainingSeconds() : 0;
     sink.put(
         Buckets.encode(lease.id()),
-        new ProtobufWriter(32)
+        new ProtobufWriter()
             .number(1, lease.id())
             .number(2, lease.ttlSeconds())
             .number(3, remaining)
@@ -118,20 +118,20 @@ public final class EtcdSnapshotWriter {
       PasswordHash password =
           isPbkdf2(user.password()) ? Buckets.UNMATCHABLE_PASSWORD : user.password();
       ProtobufWriter out =
-          new ProtobufWriter(128).bytes(1, Bytes.utf8(name)).bytes(2, password.hash());
+          new ProtobufWriter().bytes(1, Bytes.utf8(name)).bytes(2, password.hash());
       inByteOrder(user.roles()).forEach(role -> out.element(3, Bytes.utf8(role)));
-      out.element(4, new ProtobufWriter(2).number(1, password.isNone() ? 1 : 0).toBytes());
+      out.element(4, new ProtobufWriter().number(1, password.isNone() ? 1 : 0).toBytes());
       sink.put(Bytes.utf8(name), out.toBytes());
     }
   }
 
   private void writeRoles(EntrySink sink) throws IOException {
     for (String name : inByteOrder(accounts.roleNames())) {
-      ProtobufWriter out = new ProtobufWriter(128).bytes(1, Bytes.utf8(name));
+      ProtobufWriter out = new ProtobufWriter().bytes(1, Bytes.utf8(name));
       for (Permission permission : requireNonNull(accounts.role(name)).permissions()) {
         out.element(
             2,
-            new ProtobufWriter(64)
+            new ProtobufWriter()
                 .number(1, permission.type().ordinal())
                 .bytes(2, permission.key())
                 .bytes(3, permission.rangeEnd())

@@ -27,7 +27,7 @@ final class AccountsFormat {
   static Bytes write(Accounts accounts) {
     Accounts.Settings settings = accounts.settings();
     ProtobufWriter out =
-        new ProtobufWriter(256)
+        new ProtobufWriter()
             .number(1, settings.enabled() ? 1 : 0)
             .number(2, accounts.revision())
             .bytes(3, settings.secret());
@@ -42,17 +42,17 @@ final class AccountsFormat {
 
   private static Bytes encode(User user) {
     ProtobufWriter out =
-        new ProtobufWriter(128).bytes(1, user.password().hash()).bytes(2, user.password().salt());
+        new ProtobufWriter().bytes(1, user.password().hash()).bytes(2, user.password().salt());
     user.roles().forEach(role -> out.element(3, Bytes.utf8(role)));
     return out.number(4, user.passwordRevision()).toBytes();
   }
 
   private static Bytes encode(Role role) {
-    var out = new ProtobufWriter(128);
+    var out = new ProtobufWriter();
     for (Permission permission : role.permissions()) {
       out.element(
           1,
-          new ProtobufWriter(64)
+          new ProtobufWriter()
               .number(1, permission.type().ordinal())
               .bytes(2, permission.key())
               .bytes(3, permission.rangeEnd())
@@ -62,10 +62,7 @@ final class AccountsFormat {
   }
 
   private static Bytes mapEntry(String name, Bytes value) {
-    return new ProtobufWriter(32 + value.size())
-        .element(1, Bytes.utf8(name))
-        .element(2, value)
-        .toBytes();
+    return new ProtobufWriter().element(1, Bytes.utf8(name)).element(2, value).toBytes();
   }
 
   static Accounts read(Bytes stored) throws MalformedException {

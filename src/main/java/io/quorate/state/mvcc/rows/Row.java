@@ -81,9 +81,9 @@ public record Row(long revision, long index, boolean isTombstone, KeyValue keyVa
   /** Returns the value of the row in the bucket, an {@code mvccpb.KeyValue} message. */
   public Bytes encodedValue() {
     if (isTombstone) {
-      return new ProtobufWriter(64).bytes(1, keyValue.key()).toBytes();
+      return new ProtobufWriter().bytes(1, keyValue.key()).toBytes();
     }
-    return new ProtobufWriter((int) keyValue.size() + 64)
+    return new ProtobufWriter()
         .bytes(1, keyValue.key())
         .number(2, keyValue.createRevision())
         .number(3, keyValue.modRevision())

@@ -129,7 +129,7 @@ class InvalidSnapshotTest {
             sink -> {
               for (int i = 10_000; i < 15_000; i++) {
                 Bytes name = Bytes.utf8(i + "r".repeat(900));
-                sink.put(name, new ProtobufWriter(16).bytes(1, name).toBytes());
+                sink.put(name, new ProtobufWriter().bytes(1, name).toBytes());
               }
             }),
         "exceed the limit of 4 MB");
@@ -164,7 +164,7 @@ class InvalidSnapshotTest {
 
   private Path withUser(String name, String hash) throws IOException {
     Bytes user =
-        new ProtobufWriter(16).bytes(1, Bytes.utf8(name)).bytes(2, Bytes.utf8(hash)).toBytes();
+        new ProtobufWriter().bytes(1, Bytes.utf8(name)).bytes(2, Bytes.utf8(hash)).toBytes();
     return withBucket(Buckets.USERS, sink -> sink.put(Bytes.utf8(name), user));
   }
 
