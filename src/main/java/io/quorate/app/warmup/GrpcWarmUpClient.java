@@ -1,44 +1,66 @@
 package io.quorate.app.warmup;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static io.netty.handler.codec.http2.Http2CodecUtil.writeFrameHeader;
+import static io.netty.handler.codec.http2.Http2FrameTypes.DATA;
+import static io.netty.handler.codec.http2.Http2FrameTypes.HEADERS;
+import static io.netty.handler.codec.http2.Http2FrameTypes.SETTINGS;
+import static io.netty.handler.codec.http2.Http2FrameTypes.WINDOW_UPDATE;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http2.DefaultHttp2FrameReader;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersEncoder;
+import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Flags;
+import io.netty.handler.codec.http2.Http2FrameAdapter;
+import io.netty.handler.codec.http2.Http2FrameReader;
+import io.netty.handler.codec.http2.Http2Headers;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.Socket;
-import java.nio.ByteBuffer;
-import java.util.Arrays;
-import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
 
-/** Sends gRPC health checks to this member's etcd port, as HTTP/2 frames (RFC 9113). */
+/**
+ * Sends gRPC health checks to this member's etcd port. It uses Netty's HTTP/2 codec outside a
+ * pipeline, with the default allocator, so that the JIT compiler's type profiles stay the server's.
+ */
 final class GrpcWarmUpClient extends WarmUpClient {
   private static final int CALLS_PER_ROUND = 4;
-  private static final int FRAME_HEADER_BYTES = 9;
+  private static final int READ_BYTES = 2_048;
 
-  private static final byte DATA = 0;
-  private static final byte HEADERS = 1;
-  private static final byte SETTINGS = 4;
-  private static final byte WINDOW_UPDATE = 8;
+  /** Larger than all responses of a warm-up together. */
+  private static final int FLOW_CONTROL_WINDOW_BYTES = 1 << 30;
 
-  private static final byte END_STREAM = 1;
-  private static final byte END_HEADERS = 4;
+  /** The compression flag and the length of an empty gRPC message, all 0. */
+  private static final int EMPTY_MESSAGE_BYTES = 5;
 
-  /** HPACK (RFC 7541): the first call adds its fields to the dynamic table, later ones index it. */
-  private static final int LITERAL_FIELD = 0x40;
+  private final Http2Headers headers =
+      new DefaultHttp2Headers()
+          .method("POST")
+          .scheme("http")
+          .path("/grpc.health.v1.Health/Check")
+          .authority("localhost")
+          .add("content-type", "application/grpc")
+          .add("te", "trailers");
 
-  private static final int INDEXED_FIELD = 0x80;
-  private static final int STATIC_TABLE_SIZE = 61;
+  /** All connections are sent the same bytes, so they share one HPACK table. */
+  private final DefaultHttp2HeadersEncoder headersEncoder = new DefaultHttp2HeadersEncoder();
 
-  private static final List<String> FIELDS =
-      List.of(
-          ":method POST",
-          ":scheme http",
-          ":path /grpc.health.v1.Health/Check",
-          ":authority localhost",
-          "content-type application/grpc",
-          "te trailers");
-  private static final byte[] EMPTY_MESSAGE = new byte[5];
+  private final Map<Socket, Http2FrameReader> frameReaders = new HashMap<>();
 
-  private final ByteBuffer buffer = ByteBuffer.allocate(2_048);
+  /** Carries no data: a frame reader needs a handler's context for its allocator. */
+  private final EmbeddedChannel channel = new EmbeddedChannel(new ChannelInboundHandlerAdapter());
+
+  private final ByteBuf buffer = ByteBufAllocator.DEFAULT.ioBuffer(READ_BYTES);
+  private final ByteBuf headerBlock = ByteBufAllocator.DEFAULT.ioBuffer();
   private int streamId = 1;
 
   GrpcWarmUpClient() {
@@ -49,69 +71,120 @@ final class GrpcWarmUpClient extends WarmUpClient {
   int sendRequests() throws IOException {
     buffer.clear();
     if (streamId == 1) {
-      buffer.put("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(ISO_8859_1));
-      putFrame(SETTINGS, 0, 0, new byte[0]);
-      putFrame(WINDOW_UPDATE, 0, 0, ByteBuffer.allocate(Integer.BYTES).putInt(1 << 30).array());
+      writePreface();
     }
     for (int i = 0; i < CALLS_PER_ROUND; i++) {
-      putFrame(HEADERS, END_HEADERS, streamId, headerBlock());
-      putFrame(DATA, END_STREAM, streamId, EMPTY_MESSAGE);
+      writeCall();
       streamId += 2;
     }
-    return CALLS_PER_ROUND * exchange(Arrays.copyOf(buffer.array(), buffer.position()));
+    return CALLS_PER_ROUND * exchange(ByteBufUtil.getBytes(buffer));
   }
 
-  private byte[] headerBlock() {
-    var block = new StringBuilder();
-    for (int i = 0; i < FIELDS.size(); i++) {
-      if (streamId == 1) {
-        block.append((char) LITERAL_FIELD);
-        for (String nameOrValue : FIELDS.get(i).split(" ")) {
-          block.append((char) nameOrValue.length()).append(nameOrValue);
-        }
-      } else {
-        block.append((char) (INDEXED_FIELD + STATIC_TABLE_SIZE + FIELDS.size() - i));
-      }
+  private void writePreface() {
+    buffer.writeBytes(Http2CodecUtil.connectionPrefaceBuf());
+    writeFrameHeader(buffer, 0, SETTINGS, new Http2Flags(), 0);
+    writeFrameHeader(buffer, Integer.BYTES, WINDOW_UPDATE, new Http2Flags(), 0);
+    buffer.writeInt(FLOW_CONTROL_WINDOW_BYTES);
+  }
+
+  private void writeCall() throws IOException {
+    try {
+      headersEncoder.encodeHeaders(streamId, headers, headerBlock.clear());
+    } catch (Http2Exception e) {
+      throw new IOException(e.getMessage(), e);
     }
-    return block.toString().getBytes(ISO_8859_1);
+    writeFrameHeader(
+        buffer,
+        headerBlock.readableBytes(),
+        HEADERS,
+        new Http2Flags().endOfHeaders(true),
+        streamId);
+    buffer.writeBytes(headerBlock);
+    writeFrameHeader(
+        buffer, EMPTY_MESSAGE_BYTES, DATA, new Http2Flags().endOfStream(true), streamId);
+    buffer.writeZero(EMPTY_MESSAGE_BYTES);
   }
 
-  private void putFrame(byte type, int flags, int stream, byte[] payload) {
-    buffer.putInt(payload.length << 8 | type).put((byte) flags).putInt(stream).put(payload);
-  }
-
-  /** Reads whole frames until all calls of the round have ended. A failed call has no message. */
+  /** Reads until all calls of the round have ended and the buffer holds no partial frame. */
   @Override
   void readResponse(Socket socket) throws IOException {
+    Http2FrameReader reader =
+        frameReaders.computeIfAbsent(socket, unused -> new DefaultHttp2FrameReader());
+    var round = new Round();
     buffer.clear();
-    int ended = 0;
-    int messages = 0;
-    for (int offset = 0; ended < CALLS_PER_ROUND || offset < buffer.position(); ) {
-      readUpTo(offset + FRAME_HEADER_BYTES, socket);
-      int lengthAndType = buffer.getInt(offset);
-      byte flags = buffer.get(offset + Integer.BYTES);
-      offset += FRAME_HEADER_BYTES + (lengthAndType >>> 8);
-      readUpTo(offset, socket);
-      switch ((byte) lengthAndType) {
-        case DATA -> messages++;
-        case HEADERS -> ended += flags & END_STREAM;
-        case SETTINGS, WINDOW_UPDATE -> {}
-        default -> throw new IOException("unexpected HTTP/2 frame of type " + (byte) lengthAndType);
+    while (round.endedCalls < CALLS_PER_ROUND || buffer.isReadable()) {
+      if (buffer.writeBytes(socket.getInputStream(), READ_BYTES) <= 0) {
+        throw new EOFException("the response is incomplete");
+      }
+      try {
+        reader.readFrame(channel.pipeline().firstContext(), buffer, round);
+      } catch (Http2Exception e) {
+        throw new IOException(e.getMessage(), e);
       }
     }
-    if (messages < ended) {
+    if (round.messages < round.endedCalls) {
       throw new IOException("a gRPC health check was rejected");
     }
   }
 
-  private void readUpTo(int offset, Socket socket) throws IOException {
-    while (buffer.position() < offset) {
-      int count =
-          socket.getInputStream().read(buffer.array(), buffer.position(), buffer.remaining());
-      if (count <= 0) {
-        throw new EOFException("the response is incomplete");
+  @Override
+  public void close() throws IOException {
+    buffer.release();
+    headerBlock.release();
+    headersEncoder.close();
+    frameReaders.values().forEach(Http2FrameReader::close);
+    channel.finishAndReleaseAll();
+    super.close();
+  }
+
+  /** Counts the responses of one round on one connection. A failed call has no message. */
+  private static final class Round extends Http2FrameAdapter {
+    private int messages;
+    private int endedCalls;
+
+    @Override
+    public int onDataRead(
+        ChannelHandlerContext context, int stream, ByteBuf data, int padding, boolean endOfStream) {
+      messages++;
+      return data.readableBytes() + padding;
+    }
+
+    @Override
+    public void onHeadersRead(
+        ChannelHandlerContext context,
+        int stream,
+        Http2Headers responseHeaders,
+        int padding,
+        boolean endOfStream) {
+      if (endOfStream) {
+        endedCalls++;
       }
-      buffer.position(buffer.position() + count);
+    }
+
+    @Override
+    public void onHeadersRead(
+        ChannelHandlerContext context,
+        int stream,
+        Http2Headers responseHeaders,
+        int parentStream,
+        short weight,
+        boolean exclusive,
+        int padding,
+        boolean endOfStream) {
+      onHeadersRead(context, stream, responseHeaders, padding, endOfStream);
+    }
+
+    @Override
+    public void onRstStreamRead(ChannelHandlerContext context, int stream, long errorCode)
+        throws Http2Exception {
+      throw new Http2Exception(Http2Error.CANCEL, "a gRPC health check was reset");
+    }
+
+    @Override
+    public void onGoAwayRead(
+        ChannelHandlerContext context, int lastStream, long errorCode, ByteBuf debugData)
+        throws Http2Exception {
+      throw new Http2Exception(Http2Error.CANCEL, "the server sent GOAWAY");
     }
   }
 }

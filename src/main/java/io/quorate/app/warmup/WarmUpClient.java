@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /**
  * Sends requests to this member's own ports. It uses plain sockets, because the JIT compiler would
- * spend as much time on an HTTP library as on the server. Not thread-safe.
+ * spend as much time on a complete HTTP client as on the server. Not thread-safe.
  */
 abstract class WarmUpClient implements Closeable {
   private static final int CONNECTIONS = 4;

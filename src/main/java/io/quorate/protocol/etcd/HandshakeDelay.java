@@ -9,11 +9,13 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http2.DefaultHttp2FrameWriter;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.nio.channels.ClosedChannelException;
 import java.util.ArrayDeque;
-import java.util.HexFormat;
 import java.util.Queue;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -34,10 +36,6 @@ import org.jspecify.annotations.Nullable;
 final class HandshakeDelay extends ChannelOutboundHandlerAdapter {
   private static final long POLL_INTERVAL_MS = 100;
   private static final int MAX_POLLS = 100;
-
-  /** An empty SETTINGS frame, and a GOAWAY frame with last stream 0 and no error (RFC 9113). */
-  private static final String SETTINGS_AND_GOAWAY =
-      "000000040000000000" + "000008070000000000" + "0000000000000000";
 
   private final BooleanSupplier isServing;
   private final Queue<Write> withheld = new ArrayDeque<>();
@@ -101,10 +99,19 @@ final class HandshakeDelay extends ChannelOutboundHandlerAdapter {
     if (isServing.getAsBoolean()) {
       release(context);
     } else if (++polls == MAX_POLLS) {
-      context
-          .writeAndFlush(Unpooled.wrappedBuffer(HexFormat.of().parseHex(SETTINGS_AND_GOAWAY)))
+      completeWithGoAway(context);
+    }
+  }
+
+  private static void completeWithGoAway(ChannelHandlerContext context) {
+    try (var frames = new DefaultHttp2FrameWriter()) {
+      frames.writeSettings(context, new Http2Settings(), context.newPromise());
+      frames
+          .writeGoAway(
+              context, 0, Http2Error.NO_ERROR.code(), Unpooled.EMPTY_BUFFER, context.newPromise())
           .addListener((ChannelFutureListener) written -> context.close());
     }
+    context.flush();
   }
 
   private void release(ChannelHandlerContext context) {
