@@ -203,6 +203,15 @@ class DebianPackageTest {
   }
 
   @Test
+  void initGetsFullClassPathButNoSettings() throws Exception {
+    Files.writeString(settings.resolve("quorate.env"), "QUORATE_MEMBERS_SECRET=x\n");
+
+    assertThat(quorate(Map.of(), "init", "cluster"))
+        .containsSequence(root + "/usr/lib/quorate/app/quorate.jar", "init", "cluster")
+        .doesNotContain("QUORATE_MEMBERS_SECRET=x");
+  }
+
+  @Test
   void everyCommentedOutSettingExists() throws IOException {
     Set<String> known =
         Stream.concat(

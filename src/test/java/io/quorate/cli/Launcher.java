@@ -69,7 +69,7 @@ enum Launcher {
                     !entry.endsWith(".jar")
                         || entry.matches(
                             ".*/(picocli|jackson|hash4j|commons-io|java-diff-utils|tink|quorate"
-                                + "|bcpkix|bcprov|bcutil|protobuf-java-4)[^/]*"))
+                                + "|protobuf-java-4)[^/]*"))
             .map(entry -> Path.of(entry).toUri().toString())
             .collect(Collectors.joining(" ")));
     return manifest;
