@@ -275,7 +275,7 @@ tests:
         alertname: QuorateIdempotencyCacheNearlyFull
         exp_alerts:
           - exp_labels: {job: quorate, table: keys, severity: warning}
-            exp_annotations: {summary: "Recent keys use over 60 % of the idempotency cache; from 75 %, writes are rejected"}
+            exp_annotations: {summary: "Recent keys use over 60 % of the idempotency cache; from 75 %, writes can be rejected"}
   - name: the heap fills up
     interval: 1m
     input_series:

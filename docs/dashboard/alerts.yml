@@ -99,7 +99,7 @@ groups:
       - alert: QuorateIdempotencyCacheNearlyFull
         expr: max by (job, table) (quorate_idempotency_usage_ratio) > 0.6
         labels: {severity: warning}
-        annotations: {summary: "Recent {{ $labels.table }} use over 60 % of the idempotency cache; from 75 %, writes are rejected"}
+        annotations: {summary: "Recent {{ $labels.table }} use over 60 % of the idempotency cache; from 75 %, writes can be rejected"}
       - alert: QuorateQuotaNearlyFull
         expr: max by (job) (quorate_quotas_nearly_full) > 0
         for: 5m

@@ -19,9 +19,6 @@ public record ClientRecord(
     String scope, String clientId, long timeMs, List<Long> openNumbers, List<Result> results)
     implements RetentionTable.Entry {
 
-  /** Enough for the results of 16 ordinary writes. */
-  private static final int MAX_STEADY_BYTES = 10 << 10;
-
   public ClientRecord {
     openNumbers = List.copyOf(openNumbers);
     results = List.copyOf(results);
@@ -97,14 +94,13 @@ public record ClientRecord(
     return false;
   }
 
-  /** Whether the client has acknowledged a write, and its results are small with one more. */
-  boolean isSteadyWith(long resultBytes) {
-    boolean hasAcknowledged = highestNumber() > openNumbers.size();
-    return hasAcknowledged && weightBytes() + resultBytes < MAX_STEADY_BYTES;
+  /** Whether the client has acknowledged any write. */
+  public boolean hasAcknowledged() {
+    return highestNumber() > openNumbers.size();
   }
 
   /** Returns this record without the numbers and results that {@code key} acknowledges. */
-  ClientRecord acknowledgedBy(SequencedKey key) {
+  public ClientRecord acknowledgedBy(SequencedKey key) {
     if (key.number() <= highestNumber()) {
       return this; // a later key has acknowledged at least as much
     }

@@ -153,7 +153,7 @@ public final class FormatLevel {
   public static final int SEQUENCED_KEYS = 10;
 
   /** A scope above its fair share of the idempotency cache evicts old keys to add new ones. */
-  static final int EVICTION_TO_FAIR_SHARE = 10;
+  public static final int EVICTION_TO_FAIR_SHARE = 10;
 
   /** The capacity of the idempotency cache can be lowered without losing grants. */
   public static final int CONFIGURABLE_KEY_CAPACITY = 10;
@@ -163,6 +163,9 @@ public final class FormatLevel {
 
   /** An instance's failure report stores the zxid of the deregistration that the failure caused. */
   public static final int FAILURE_NAMES_DEREGISTRATION = 11;
+
+  /** The idempotency cache limits each writer to a share of its free space. */
+  public static final int FREE_SPACE_SHARES = 11;
 
   private FormatLevel() {}
 

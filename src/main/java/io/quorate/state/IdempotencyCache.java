@@ -4,6 +4,7 @@ import io.quorate.state.Submission.IdempotencyKey;
 import io.quorate.state.tree.Digest;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * Immutable, and part of the replicated state.
  *
  * <p>The results of plain keys and the client records each have the capacity of a {@link
- * RetentionTable}. An entry is evicted only for space, and only at the minimum age; if none is old
- * enough, the request is rejected. That limits the rate of plain keys and of new clients, but not
- * the rate of one client's writes.
+ * RetentionTable}. An entry is evicted only for space, and only at the minimum age; if that frees
+ * too little, {@code IdempotencyAdmission} rejects the request. That limits the rate of plain keys
+ * and of new clients, but not the rate of one client's writes.
  *
  * @param results the results of plain keys, and of all keys below {@link
  *     FormatLevel#SEQUENCED_KEYS}
@@ -60,9 +61,6 @@ public record IdempotencyCache(
 
   /** The number of grants is limited to 1/8 of that of the other keys. */
   private static final int GRANTS_DIVISOR = 8;
-
-  /** Limits the work of one write, as after the capacity was lowered. */
-  private static final int MAX_EVICTIONS_PER_WRITE = 1_024;
 
   /** No client has this scope. */
   private static final String GRANT_SCOPE = "\0grant";
@@ -133,60 +131,21 @@ public record IdempotencyCache(
 
   // Plain keys
 
-  /** Whether {@link #withResult} has or can make space for a key of {@code scope}. */
-  public boolean hasCapacity(String scope, ClusterSettings settings, long nowMs, int level) {
-    boolean hasFairShares = level >= FormatLevel.WORK_LIMITS;
-    boolean hasSpace =
-        hasFairShares ? results.hasSpaceFor(scope, settings) : results.isBelowCapacity(settings);
-    return hasSpace || results.canEvict(settings, nowMs);
+  /**
+   * Returns this cache with the result of a plain key.
+   *
+   * @param eviction returns the table without the entries that make space for it
+   */
+  public IdempotencyCache withResult(
+      CachedResult cached, UnaryOperator<RetentionTable<CachedResult>> eviction) {
+    return withResults(eviction.apply(results).with(results.nextOrdinal(), cached));
   }
 
-  /** Returns this cache with the result of a plain key, after evicting old ones for space. */
-  public IdempotencyCache withResult(CachedResult cached, ClusterSettings settings, int level) {
-    boolean evictsToFairShare = level >= FormatLevel.EVICTION_TO_FAIR_SHARE;
-    RetentionTable<CachedResult> evicted =
-        results.evictedUntil(
-            table ->
-                evictsToFairShare
-                    ? table.hasSpaceFor(cached.scope(), settings)
-                    : table.isBelowCapacity(settings),
-            evictsToFairShare ? MAX_EVICTIONS_PER_WRITE : Integer.MAX_VALUE,
-            settings,
-            cached.timeMs());
-    return new IdempotencyCache(
-        evicted.with(results.nextOrdinal(), cached), grants, waiters, clients);
+  public IdempotencyCache withResults(RetentionTable<CachedResult> newResults) {
+    return new IdempotencyCache(newResults, grants, waiters, clients);
   }
 
   // Sequenced keys
-
-  /** Whether {@link #withSequencedResult} has or can make space for the result of this key. */
-  public boolean hasCapacity(
-      IdempotencyKey key,
-      SequencedKey sequenced,
-      long resultBytes,
-      ClusterSettings settings,
-      long nowMs) {
-    return hasSpace(clients, key.scope(), clientOf(key, sequenced), resultBytes, settings)
-        || clients.canEvict(settings, nowMs);
-  }
-
-  /**
-   * New clients are rejected first, then those with large or unacknowledged results. A burst of
-   * either kind therefore does not block the steady clients of the same scope.
-   */
-  private static boolean hasSpace(
-      RetentionTable<ClientRecord> table,
-      String scope,
-      Optional<ClientRecord> known,
-      long resultBytes,
-      ClusterSettings settings) {
-    if (known.isEmpty()) {
-      return table.hasSpaceFor(scope, settings);
-    }
-    return known.get().isSteadyWith(resultBytes)
-        ? table.hasSpaceToGrow(settings)
-        : table.hasSpaceToGrowWithinShare(scope, settings);
-  }
 
   /** Returns this cache without the results that the key acknowledges. Creates no record. */
   public IdempotencyCache withoutAcknowledged(IdempotencyKey key, SequencedKey sequenced) {
@@ -197,31 +156,27 @@ public record IdempotencyCache(
 
   /**
    * Returns this cache with the result of a key that is not stale, and without the results that the
-   * key acknowledges. Evicts old records for space.
+   * key acknowledges.
+   *
+   * @param eviction returns the table without the records that make space for it
    */
   public IdempotencyCache withSequencedResult(
-      CachedResult cached, SequencedKey sequenced, ClusterSettings settings) {
-    String scope = cached.scope();
-    Optional<ClientRecord> known =
-        clientOf(cached.key(), sequenced).map(client -> client.acknowledgedBy(sequenced));
+      CachedResult cached,
+      SequencedKey sequenced,
+      UnaryOperator<RetentionTable<ClientRecord>> eviction) {
     ClientRecord updated =
-        known
-            .orElseGet(() -> ClientRecord.startingAt(scope, sequenced, cached.timeMs()))
+        clientOf(cached.key(), sequenced)
+            .map(client -> client.acknowledgedBy(sequenced))
+            .orElseGet(() -> ClientRecord.startingAt(cached.scope(), sequenced, cached.timeMs()))
             .withResult(sequenced.number(), cached);
-    RetentionTable<ClientRecord> evicted =
-        clients.evictedUntil(
-            table -> hasSpace(table, scope, known, cached.weightBytes(), settings),
-            MAX_EVICTIONS_PER_WRITE,
-            settings,
-            cached.timeMs());
-    return withClients(evicted.with(clients.nextOrdinal(), updated));
+    return withClients(eviction.apply(clients).with(clients.nextOrdinal(), updated));
   }
 
-  private Optional<ClientRecord> clientOf(IdempotencyKey key, SequencedKey sequenced) {
+  public Optional<ClientRecord> clientOf(IdempotencyKey key, SequencedKey sequenced) {
     return clients.find(key.scope(), sequenced.clientId());
   }
 
-  private IdempotencyCache withClients(RetentionTable<ClientRecord> newClients) {
+  public IdempotencyCache withClients(RetentionTable<ClientRecord> newClients) {
     return new IdempotencyCache(results, grants, waiters, newClients);
   }
 

@@ -10,17 +10,10 @@ import java.util.function.Predicate;
  * insertion, with the usage of each scope. Immutable.
  *
  * <p>Its capacity is {@link ClusterSettings#maxKeys()} entries and {@link
- * ClusterSettings#maxKeyBytes()} of weight. The last 25 % is reserved for scopes with low usage, so
- * that one client cannot exhaust it. An entry can be evicted once it has reached {@link
- * ClusterSettings#keyMinAgeMs()}.
+ * ClusterSettings#maxKeyBytes()} of weight, which {@code IdempotencyAdmission} enforces. An entry
+ * can be evicted once it has reached {@link ClusterSettings#keyMinAgeMs()}.
  */
 public final class RetentionTable<E extends RetentionTable.Entry> {
-  /** Once the table is 75 % full, a scope may use only 1/64 of the capacity. */
-  private static final int SMALL_SCOPE_DIVISOR = 64;
-
-  /** Existing entries may grow by 1/16 of the capacity beyond the limit for new ones. */
-  private static final int GROWTH_DIVISOR = 16;
-
   /** An immutable entry. */
   public interface Entry {
     String scope();
@@ -109,50 +102,14 @@ public final class RetentionTable<E extends RetentionTable.Entry> {
         : Optional.ofNullable(ordinals.get(indexKey(scope, name))).map(byAge::get);
   }
 
-  // Capacity
+  // Usage
 
-  /** Whether the table is below its capacity. */
-  boolean isBelowCapacity(ClusterSettings settings) {
-    return size() < settings.maxKeys() && weightBytes() < settings.maxKeyBytes();
+  public int sizeOf(String scope) {
+    return usage(scope).count;
   }
 
-  /** Whether {@code scope} may add an entry without an eviction. */
-  boolean hasSpaceFor(String scope, ClusterSettings settings) {
-    boolean exceedsFairShare = isNearlyFull(settings) && isLargeScope(scope, settings);
-    return isBelowCapacity(settings) && !exceedsFairShare;
-  }
-
-  /** Whether an entry may be replaced with a larger one, even from the reserve. */
-  boolean hasSpaceToGrow(ClusterSettings settings) {
-    return isBelowGrowthLimit(settings.maxKeyBytes(), settings);
-  }
-
-  /** Like {@link #hasSpaceToGrow}, but a large scope leaves most of the reserve to the others. */
-  boolean hasSpaceToGrowWithinShare(String scope, ClusterSettings settings) {
-    return isLargeScope(scope, settings)
-        ? isBelowGrowthLimit(settings.maxKeyBytes() / 4 * 3, settings)
-        : hasSpaceToGrow(settings);
-  }
-
-  private boolean isBelowGrowthLimit(long newEntryLimitBytes, ClusterSettings settings) {
-    return weightBytes() < newEntryLimitBytes + settings.maxKeyBytes() / GROWTH_DIVISOR;
-  }
-
-  private boolean isNearlyFull(ClusterSettings settings) {
-    return 4L * size() >= 3L * settings.maxKeys()
-        || 4 * weightBytes() >= 3 * settings.maxKeyBytes();
-  }
-
-  /** Whether the table exceeds its capacity by less than 1/8. */
-  public boolean hasHeadroom(ClusterSettings settings) {
-    return size() - settings.maxKeys() < settings.maxKeys() / 8
-        && weightBytes() - settings.maxKeyBytes() < settings.maxKeyBytes() / 8;
-  }
-
-  public boolean isLargeScope(String scope, ClusterSettings settings) {
-    Usage usage = usage(scope);
-    return (long) usage.count * SMALL_SCOPE_DIVISOR >= settings.maxKeys()
-        || usage.weightBytes * SMALL_SCOPE_DIVISOR >= settings.maxKeyBytes();
+  public long weightBytesOf(String scope) {
+    return usage(scope).weightBytes;
   }
 
   /** Returns the millionths of the capacity that entries below the minimum age take. A scan. */
@@ -172,7 +129,7 @@ public final class RetentionTable<E extends RetentionTable.Entry> {
 
   // Eviction
 
-  boolean canEvict(ClusterSettings settings, long nowMs) {
+  public boolean canEvict(ClusterSettings settings, long nowMs) {
     ZooVector.Entry<Long, E> oldest = byAge.first();
     return oldest != null && isEvictable(oldest.value(), settings, nowMs);
   }
@@ -183,7 +140,7 @@ public final class RetentionTable<E extends RetentionTable.Entry> {
   }
 
   /** Evicts the oldest entries until {@code hasSpace} holds, or the next is too young. */
-  RetentionTable<E> evictedUntil(
+  public RetentionTable<E> evictedUntil(
       Predicate<RetentionTable<E>> hasSpace, int maxCount, ClusterSettings settings, long nowMs) {
     RetentionTable<E> table = this;
     for (int i = 0; i < maxCount && !hasSpace.test(table) && table.canEvict(settings, nowMs); i++) {

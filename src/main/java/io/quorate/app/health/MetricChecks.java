@@ -187,7 +187,7 @@ public final class MetricChecks implements Doctor.MetricCheck {
         "recent writes use %.0f %% of the idempotency cache of %s".formatted(100 * ratio, member);
     String remedy = "raise its capacity, or reuse clients; see docs/operating/limits.md";
     if (ratio >= IDEMPOTENCY_REJECTION_RATIO) {
-      findings.report(CRITICAL, usage + ", so some are rejected", remedy);
+      findings.report(CRITICAL, usage + ", so some can be rejected", remedy);
     } else if (ratio > IDEMPOTENCY_WARNING_RATIO) {
       findings.warn(usage + ": " + remedy);
     }

@@ -1,8 +1,9 @@
 package io.quorate.state.apply;
 
+import static java.util.function.UnaryOperator.identity;
+
 import io.quorate.state.ApplyResult;
 import io.quorate.state.CachedResult;
-import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
 import io.quorate.state.CommandTraversal;
 import io.quorate.state.ErrorCode;
@@ -11,7 +12,6 @@ import io.quorate.state.IdempotencyCache;
 import io.quorate.state.KeyPermissions;
 import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
-import io.quorate.state.RetentionTable;
 import io.quorate.state.SequencedKey;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.IdempotencyKey;
@@ -20,6 +20,7 @@ import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Applies the submissions that have an idempotency key, each at most once. Stateless. */
 final class KeyedWrites {
@@ -62,9 +63,9 @@ final class KeyedWrites {
     if (isResultTooLarge(submission.command(), draft.level)) {
       return StateMachine.rejectionResult(draft, IdempotencyCache.RESULT_TOO_LARGE);
     }
-    return sequenced == null
-        ? applyWithPlainKey(draft, submission, key)
-        : applyWithSequencedKey(draft, submission, key, sequenced);
+    return draft.level >= FormatLevel.FREE_SPACE_SHARES
+        ? applyIfAdmitted(draft, submission, key, sequenced)
+        : applyIfAdmittedByLegacyRule(draft, submission, key, sequenced);
   }
 
   private static ApplyResult replayCached(CachedResult cached, IdempotencyKey key, long zxid) {
@@ -81,40 +82,46 @@ final class KeyedWrites {
         && IdempotencyCache.maxResultBytes(command) > IdempotencyCache.MAX_RESULT_BYTES;
   }
 
-  private static CommandResult applyWithPlainKey(
-      StateDraft draft, Submission submission, IdempotencyKey key) {
-    IdempotencyCache cache = draft.idempotencyCache;
-    ClusterSettings settings = draft.settings; // read first: the command may change them
-    if (!cache.hasCapacity(key.scope(), settings, draft.timeMs, draft.level)
-        && !mayUseHeadroom(draft, cache.results(), submission.author(), key.scope())) {
+  private static CommandResult applyIfAdmitted(
+      StateDraft draft,
+      Submission submission,
+      IdempotencyKey key,
+      @Nullable SequencedKey sequenced) {
+    var admission = new IdempotencyAdmission(draft, submission, key);
+    boolean isAdmitted =
+        sequenced == null ? admission.admitPlainKey() : admission.admitSequencedKey(sequenced);
+    if (!isAdmitted) {
       return StateMachine.rejectionResult(draft, CACHE_FULL);
     }
     return dispatchAndCache(
         draft,
         submission,
         key,
-        result -> draft.idempotencyCache.withResult(result, settings, draft.level));
+        result ->
+            sequenced == null
+                ? draft.idempotencyCache.withResult(result, identity())
+                : draft.idempotencyCache.withSequencedResult(result, sequenced, identity()));
   }
 
-  private static CommandResult applyWithSequencedKey(
-      StateDraft draft, Submission submission, IdempotencyKey key, SequencedKey sequenced) {
-    ClusterSettings settings = draft.settings; // read first: the command may change them
-    long resultBytes =
-        IdempotencyCache.maxResultBytes(CommandTraversal.unguarded(submission.command()));
-    if (!draft.idempotencyCache.hasCapacity(key, sequenced, resultBytes, settings, draft.timeMs)) {
-      // Also for a rejected write, or else clients could never free the space that they fill.
-      draft.idempotencyCache = draft.idempotencyCache.withoutAcknowledged(key, sequenced);
-      if (!draft.idempotencyCache.hasCapacity(key, sequenced, resultBytes, settings, draft.timeMs)
-          && !mayUseHeadroom(
-              draft, draft.idempotencyCache.clients(), submission.author(), key.scope())) {
-        return StateMachine.rejectionResult(draft, CACHE_FULL);
-      }
+  private static CommandResult applyIfAdmittedByLegacyRule(
+      StateDraft draft,
+      Submission submission,
+      IdempotencyKey key,
+      @Nullable SequencedKey sequenced) {
+    var admission = new LegacyIdempotencyAdmission(draft, submission, key);
+    boolean isAdmitted =
+        sequenced == null ? admission.admitPlainKey() : admission.admitSequencedKey(sequenced);
+    if (!isAdmitted) {
+      return StateMachine.rejectionResult(draft, CACHE_FULL);
     }
     return dispatchAndCache(
         draft,
         submission,
         key,
-        result -> draft.idempotencyCache.withSequencedResult(result, sequenced, settings));
+        result ->
+            sequenced == null
+                ? admission.cacheWith(result)
+                : admission.cacheWith(result, sequenced));
   }
 
   /**
@@ -140,25 +147,6 @@ final class KeyedWrites {
               new CachedResult(draft.timeMs, key, CachedResults.toCachedForm(result, draft.level)));
     }
     return commandResult;
-  }
-
-  /**
-   * Any client can invent digest users, each of which is a scope with low usage, and so fill a
-   * table. The headroom is for scopes that cannot be invented.
-   */
-  private static boolean mayUseHeadroom(
-      StateDraft draft, RetentionTable<?> table, Submission.Author author, String scope) {
-    if (draft.level < FormatLevel.PROTECTED_IDEMPOTENCY_CACHE
-        || table.isLargeScope(scope, draft.settings)) {
-      return false;
-    }
-    List<Identity> identities = author.identities();
-    return identities.contains(Identity.SUPER)
-        || (table.hasHeadroom(draft.settings)
-            && identities.stream().anyMatch(draft.policies::isGrantee)
-            && identities.stream()
-                .filter(identity -> identity.scheme().equals("digest"))
-                .allMatch(draft.policies::isGrantee));
   }
 
   /**

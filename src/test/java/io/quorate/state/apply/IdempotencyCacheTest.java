@@ -19,64 +19,23 @@ import io.quorate.state.tree.ZPath;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 class IdempotencyCacheTest {
   private static final ApplyResult DONE = new ApplyResult(Outcome.DONE, 1);
 
   @Test
-  void fullCacheEvictsOldestKeyAfterMinAge() {
-    ClusterSettings settings = limits(3, 1 << 20);
-    IdempotencyCache cache = IdempotencyCache.NONE;
-    for (int i = 0; i < 3; i++) {
-      cache = with(cache, key("k" + i), DONE, settings, 1_000 + 10 * i);
-    }
-
-    assertThat(cache.hasCapacity("scope", settings, 1_099, FormatLevel.NEWEST)).isFalse();
-    assertThat(cache.hasCapacity("scope", settings, 1_100, FormatLevel.NEWEST)).isTrue();
-    IdempotencyCache later = with(cache, key("k3"), DONE, settings, 1_100);
-
-    assertThat(later.find(key("k0"))).isEmpty();
-    assertThat(later.find(key("k1"))).isPresent();
-    assertThat(later.results().size()).isEqualTo(3);
-    assertThat(cache.find(key("k0"))).as("the previous version is unchanged").isPresent();
-  }
-
-  @Test
-  void oldKeysAreRetainedBelowCapacity() {
-    IdempotencyCache cache = with(IdempotencyCache.NONE, key("k"), DONE, limits(3, 1 << 20), 0);
-
-    cache = with(cache, key("l"), DONE, limits(3, 1 << 20), Long.MAX_VALUE / 2);
-
-    assertThat(cache.find(key("k"))).isPresent();
-  }
-
-  @Test
   void grantsAreBoundedAndTakeNoCapacity() {
-    ClusterSettings settings = limits(16, 2_000);
-    IdempotencyCache cache = with(IdempotencyCache.NONE, key("write"), DONE, settings, 0);
+    IdempotencyCache cache = with(IdempotencyCache.NONE, key("write"), DONE, 0);
     for (int i = 1; i <= 100; i++) {
       cache = cache.withGrant(key("k" + i), i, 2, 0);
     }
 
-    assertThat(cache.hasCapacity("scope", settings, 0, FormatLevel.NEWEST)).isTrue();
+    assertThat(cache.results().size()).isOne();
     assertThat(cache.find(key("write"))).isPresent();
     assertThat(cache.findGrant(key("k98"))).isEmpty();
     assertThat(cache.findGrant(key("k99"))).contains(99L);
-  }
-
-  @Test
-  void byteLimitIsEnforced() {
-    ClusterSettings settings = limits(1_000, 2_000);
-    IdempotencyCache cache = IdempotencyCache.NONE;
-    int added = 0;
-    while (cache.hasCapacity("scope", settings, 0, FormatLevel.FIRST)) {
-      cache = with(cache, key("k" + added++), DONE, settings, 0);
-    }
-
-    assertThat(added).isBetween(3, 8);
-    assertThat(with(cache, key("last"), DONE, settings, 100).results().weightBytes())
-        .isLessThan(2_300);
   }
 
   @Test
@@ -84,8 +43,7 @@ class IdempotencyCacheTest {
     var longRejection =
         new ApplyResult(Outcome.Rejected.of(ErrorCode.NONODE, null, "x".repeat(10_000)), 1);
 
-    IdempotencyCache cache =
-        with(IdempotencyCache.NONE, key("k"), longRejection, limits(9, 1 << 20), 0);
+    IdempotencyCache cache = with(IdempotencyCache.NONE, key("k"), longRejection, 0);
 
     assertThat(cache.results().weightBytes()).isGreaterThan(10_000);
   }
@@ -113,22 +71,6 @@ class IdempotencyCacheTest {
   private static long cachedWeight(String detail, int level) {
     var result = new ApplyResult(Outcome.Rejected.of(ErrorCode.NONODE, null, detail), 1);
     return new CachedResult(0, key("k"), CachedResults.toCachedForm(result, level)).weightBytes();
-  }
-
-  @Test
-  void singleScopeCannotFillCache() {
-    ClusterSettings settings = limits(1_000, 1 << 20);
-    IdempotencyCache cache = IdempotencyCache.NONE;
-    int added = 0;
-    while (cache.hasCapacity("scope", settings, 0, FormatLevel.NEWEST)) {
-      cache = with(cache, key("k" + added++), DONE, settings, 0);
-    }
-
-    assertThat(added).isEqualTo(750);
-    assertThat(cache.hasCapacity("another", settings, 0, FormatLevel.NEWEST)).isTrue();
-    assertThat(cache.hasCapacity("scope", settings, 100, FormatLevel.NEWEST))
-        .as("the oldest key is evictable")
-        .isTrue();
   }
 
   @Test
@@ -189,7 +131,7 @@ class IdempotencyCacheTest {
     var first = new Submission.IdempotencyKey("a", "bc", "f");
     var second = new Submission.IdempotencyKey("ab", "c", "f");
 
-    IdempotencyCache cache = with(IdempotencyCache.NONE, first, DONE, limits(9, 1 << 20), 0);
+    IdempotencyCache cache = with(IdempotencyCache.NONE, first, DONE, 0);
 
     assertThat(cache.find(first)).isPresent();
     assertThat(cache.find(second)).isEmpty();
@@ -203,25 +145,11 @@ class IdempotencyCacheTest {
   }
 
   @Test
-  void oneOldKeyDoesNotOpenTheReserveToLargeScope() {
-    ClusterSettings settings = limits(1_000, 1 << 20);
-    IdempotencyCache cache = with(IdempotencyCache.NONE, key("old"), DONE, settings, 0);
-
-    for (int i = 0; cache.hasCapacity("scope", settings, 100, FormatLevel.NEWEST); i++) {
-      var cached = new CachedResult(100, key("k" + i), DONE);
-      cache = cache.withResult(cached, settings, FormatLevel.NEWEST);
-    }
-
-    assertThat(cache.results().size()).isEqualTo(750);
-    assertThat(cache.hasCapacity("another", settings, 100, FormatLevel.NEWEST)).isTrue();
-  }
-
-  @Test
   void usageCountsOnlyKeysBelowMinAge() {
     ClusterSettings settings = limits(10, 1 << 20);
     IdempotencyCache cache = IdempotencyCache.NONE;
     for (int i = 0; i < 5; i++) {
-      cache = with(cache, key("k" + i), DONE, settings, 10 * i);
+      cache = with(cache, key("k" + i), DONE, 10 * i);
     }
 
     assertThat(cache.results().usagePerMillion(settings, 99)).isEqualTo(500_000);
@@ -231,12 +159,8 @@ class IdempotencyCacheTest {
   }
 
   private static IdempotencyCache with(
-      IdempotencyCache cache,
-      Submission.IdempotencyKey key,
-      ApplyResult result,
-      ClusterSettings settings,
-      long nowMs) {
-    return cache.withResult(new CachedResult(nowMs, key, result), settings, FormatLevel.NEWEST);
+      IdempotencyCache cache, Submission.IdempotencyKey key, ApplyResult result, long nowMs) {
+    return cache.withResult(new CachedResult(nowMs, key, result), UnaryOperator.identity());
   }
 
   private static Submission.IdempotencyKey key(String key) {

@@ -154,7 +154,12 @@ final class NaiveModel {
     ClusterSettings limits = settings;
     long keysInScope = keysIn(key.scope());
     boolean scopeOverQuota = level > 0 && exceedsFairShare(key.scope(), limits);
-    if (idempotencyCache.size() >= limits.maxKeys() || scopeOverQuota) {
+    boolean evictsFirst = level >= 11;
+    if (evictsFirst) {
+      if (!admitsAfterEviction(key.scope())) {
+        return "KEYSFULL at " + zxid;
+      }
+    } else if (idempotencyCache.size() >= limits.maxKeys() || scopeOverQuota) {
       Optional<CachedResult> oldest = idempotencyCache.values().stream().findFirst();
       if ((oldest.isEmpty() || isBelowMinAge(oldest.get()))
           && !(level >= 8 && 64 * keysInScope < limits.maxKeys() && mayUseHeadroom())) {
@@ -169,7 +174,8 @@ final class NaiveModel {
         && (result.contains("NOAUTH") || !mayWriteSomewhere())) {
       return result;
     }
-    while (!idempotencyCache.isEmpty()
+    while (!evictsFirst
+        && !idempotencyCache.isEmpty()
         && (idempotencyCache.size() >= limits.maxKeys()
             || (level >= 10 && exceedsFairShare(key.scope(), limits)))) {
       Map.Entry<String, CachedResult> oldest = idempotencyCache.entrySet().iterator().next();
@@ -181,6 +187,20 @@ final class NaiveModel {
     idempotencyCache.put(
         name, new CachedResult(key.fingerprint(), withoutReadData(result), timeMs));
     return result;
+  }
+
+  private boolean admitsAfterEviction(String scope) {
+    int capacity = settings.maxKeys();
+    while (keysIn(scope) >= 3L * (capacity - idempotencyCache.size())) {
+      var oldest = idempotencyCache.entrySet().stream().findFirst();
+      if (oldest.isEmpty() || isBelowMinAge(oldest.get().getValue())) {
+        return author.identities().contains(Identity.SUPER)
+            ? 64 * keysIn(scope) < capacity
+            : mayUseHeadroom() && 8 * keysIn(scope) < capacity * 9 / 8 - idempotencyCache.size();
+      }
+      idempotencyCache.remove(oldest.get().getKey());
+    }
+    return true;
   }
 
   private long keysIn(String scope) {

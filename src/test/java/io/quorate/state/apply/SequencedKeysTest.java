@@ -28,6 +28,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class SequencedKeysTest {
@@ -230,9 +231,10 @@ class SequencedKeysTest {
     assertThat(machine.state.idempotencyCache().find(keyOf("scope", first))).isEmpty();
   }
 
-  @Test
-  void growthOfRecordsIsLimitedUntilClientsAcknowledge() {
-    prepare(FormatLevel.NEWEST);
+  @ParameterizedTest
+  @CsvSource({"10, 13", "11, 12"})
+  void growthOfRecordsIsLimitedUntilClientsAcknowledge(int level, int sixteenths) {
+    prepare(level);
     var clients = new ArrayList<SequencedClient>();
     for (int id = 0; id < 10; id++) {
       clients.add(new SequencedClient(id));
@@ -250,7 +252,8 @@ class SequencedKeysTest {
     }
 
     assertThat(errors).contains(ErrorCode.KEYSFULL);
-    assertThat(records().weightBytes()).isBetween(MAX_KEY_BYTES * 13 / 16, MAX_KEY_BYTES * 7 / 8);
+    assertThat(records().weightBytes())
+        .isBetween(MAX_KEY_BYTES * sixteenths / 16, MAX_KEY_BYTES * (sixteenths + 1) / 16);
     for (SequencedClient each : clients) {
       for (long number = 1; number <= 1 + SequencedKey.MAX_OPEN_WRITES; number++) {
         each.finish(number);
@@ -260,9 +263,9 @@ class SequencedKeysTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 7_000})
-  void unacknowledgedBurstDoesNotBlockSteadyClientOfSameScope(int nameLength) {
-    machine.apply(new Command.RaiseLevel(FormatLevel.NEWEST));
+  @CsvSource({"10, 1", "10, 7000", "11, 1", "11, 7000"})
+  void unacknowledgedBurstDoesNotBlockSteadyClientOfSameScope(int level, int nameLength) {
+    machine.apply(new Command.RaiseLevel(level));
     machine.apply(
         new Command.Configure(ClusterSettings.DEFAULT.withKeyCapacity(10_000, MAX_KEY_BYTES)));
     complete(client);
@@ -275,16 +278,19 @@ class SequencedKeysTest {
       }
     }
 
-    assertThat(records().weightBytes()).isGreaterThan(MAX_KEY_BYTES * 3 / 4);
+    machine.apply(new Command.RaiseLevel(FormatLevel.NEWEST));
+
+    assertThat(records().weightBytes()).isGreaterThanOrEqualTo(MAX_KEY_BYTES * 3 / 4);
     assertThat(errorOf(complete(new SequencedClient(1_000)))).isEqualTo(ErrorCode.KEYSFULL);
     for (int i = 0; i < 100; i++) {
       assertThat(errorOf(complete(client))).isNull();
     }
   }
 
-  @Test
-  void largeLastWritesOfManyClientsDoNotBlockSteadyClient() {
-    prepare(FormatLevel.NEWEST);
+  @ParameterizedTest
+  @CsvSource({"10, 13", "11, 12"})
+  void largeLastWritesOfManyClientsDoNotBlockSteadyClient(int level, int sixteenths) {
+    prepare(level);
     List<SequencedClient> others = LongStream.range(1, 90).mapToObj(SequencedClient::new).toList();
     complete(client);
     others.forEach(this::complete);
@@ -296,7 +302,8 @@ class SequencedKeysTest {
       machine.apply(new Submission(Author.ANYONE, keyOf("scope", begin(each)), large));
     }
 
-    assertThat(records().weightBytes()).isBetween(MAX_KEY_BYTES * 13 / 16, MAX_KEY_BYTES * 7 / 8);
+    assertThat(records().weightBytes())
+        .isBetween(MAX_KEY_BYTES * sixteenths / 16, MAX_KEY_BYTES * (sixteenths + 1) / 16);
     assertThat(errorOf(complete(client))).isNull();
   }
 

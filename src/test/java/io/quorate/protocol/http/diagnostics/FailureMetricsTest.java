@@ -72,7 +72,7 @@ class FailureMetricsTest {
           other("quorate_log_fsync_seconds", FailureMetricsTest::slowFsync, "took 500 ms"),
           finding("quorate_mirror_lag_seconds", 90.0, "behind its source by 90 s"),
           finding("quorate_archive_behind_seconds", 90.0, "lags by 90 s"),
-          finding("quorate_idempotency_usage_ratio", 0.75, "some are rejected"),
+          finding("quorate_idempotency_usage_ratio", 0.75, "some can be rejected"),
           finding("quorate_heap_exhausted", 1.0, "stays almost full"),
           finding("quorate_tls_certificate_days", 3.0, "expires in 3 days"),
           finding("quorate_tls_renewal_refused", 1.0, "rejected its changed TLS files"),
