@@ -11,6 +11,8 @@ import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Znode;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -62,6 +64,37 @@ class RestoredAclHistoryTest extends RecipeTestBase {
     assertThat(isInOpenVersion("replaced secret")).isFalse();
   }
 
+  @Test
+  void interimAclHasOneEntryPerGrantee() {
+    restoreLargeAcl("/shared", addresses(600) + " " + OPEN, 600);
+
+    assertThat(isInOpenVersion("secret of /shared")).isFalse();
+  }
+
+  @Test
+  void restoreSucceedsIfNoInterimAclFits() {
+    restoreLargeAcl("/largest", OPEN, Acl.MAX_ENTRIES - 1);
+  }
+
+  /** Restores a value, and an ACL that has ann and {@code addressCount} more entries. */
+  private static void restoreLargeAcl(String path, String currentAcl, int addressCount) {
+    ok(ann().put("/znodes" + path + "?acl=creator", "secret of " + path));
+    setAcl(path, "auth::all " + addresses(addressCount));
+    String restore = restoreRequest(path, "");
+    ok(ann().put("/znodes" + path, "public"));
+    setAcl(path, currentAcl);
+
+    ok(annWithJson().post("/restore", restore));
+
+    assertThat(ann().get("/znodes" + path).text()).isEqualTo("secret of " + path);
+  }
+
+  private static String addresses(int count) {
+    return IntStream.range(0, count)
+        .mapToObj(i -> "ip:10.0.%d.%d:all".formatted(i / 256, i % 256))
+        .collect(Collectors.joining(" "));
+  }
+
   /** The lifetime is restored in the first batch, and the final ACL in the last. */
   @Test
   void confirmedBatchesContinueAfterAnInterimAcl() {
@@ -97,7 +130,7 @@ class RestoredAclHistoryTest extends RecipeTestBase {
   }
 
   private static void setAcl(String path, String acl) {
-    runOk("acl", path, acl, "--user=ann:pw", "--allow-wider-access");
+    runOk("acl %s %s --user=ann:pw --allow-wider-access".formatted(path, acl).split(" "));
   }
 
   private static String aclOfEveryone() {

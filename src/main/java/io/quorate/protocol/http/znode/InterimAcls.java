@@ -4,9 +4,11 @@ import io.quorate.state.Command;
 import io.quorate.state.Precondition;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -15,21 +17,28 @@ import java.util.Map;
  * the history keeps each version with the ACL that it was written under. Not thread-safe.
  *
  * <p>The restored ACL itself could deny the caller the rest of the restore. So an interim ACL has
- * the readers of the restored ACL, and all other permissions of the current one.
+ * the readers of the restored ACL, and all other permissions of the current one. If that exceeds
+ * the size limit of an ACL, the value is written first.
  */
 final class InterimAcls {
   private record Narrowing(Acl current, Acl restored) {
     Acl interim() {
-      var entries = new ArrayList<Acl.Entry>(limit(current, Acl.ALL & ~Acl.READ));
-      entries.addAll(limit(restored, Acl.READ));
+      var granted = new LinkedHashMap<Identity, Integer>();
+      grant(granted, current, Acl.ALL & ~Acl.READ);
+      grant(granted, restored, Acl.READ);
+      var entries = new ArrayList<Acl.Entry>();
+      granted.forEach(
+          (grantee, perms) -> entries.add(new Acl.Entry(perms, grantee.scheme(), grantee.id())));
       return new Acl(entries);
     }
 
-    private static List<Acl.Entry> limit(Acl acl, int perms) {
-      return acl.entries().stream()
-          .map(entry -> new Acl.Entry(entry.perms() & perms, entry.scheme(), entry.id()))
-          .filter(entry -> entry.perms() != 0)
-          .toList();
+    private static void grant(Map<Identity, Integer> granted, Acl acl, int mask) {
+      for (Acl.Entry entry : acl.entries()) {
+        int perms = entry.perms() & mask;
+        if (perms != 0) {
+          granted.merge(new Identity(entry.scheme(), entry.id()), perms, (a, b) -> a | b);
+        }
+      }
     }
   }
 
@@ -40,9 +49,12 @@ final class InterimAcls {
 
   /** Records that the znode at {@code path} gets both a value and the {@code restored} ACL. */
   void record(ZPath path, Acl current, Acl restored) {
-    if (restored.hasFewerReadersThan(current)) {
-      byPath.put(
-          path, interned.computeIfAbsent(new Narrowing(current, restored), Narrowing::interim));
+    if (!restored.hasFewerReadersThan(current)) {
+      return;
+    }
+    Acl interim = interned.computeIfAbsent(new Narrowing(current, restored), Narrowing::interim);
+    if (!interim.isTooLarge()) {
+      byPath.put(path, interim);
     }
   }
 
