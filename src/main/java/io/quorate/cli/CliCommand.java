@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Base class of all subcommands. Provides the global options of {@link Cli}, a client configured
@@ -37,6 +38,15 @@ abstract class CliCommand implements Callable<Integer> {
       client = newClient();
     }
     return client;
+  }
+
+  /**
+   * Fails the command if the member has cut {@code listing} short. Call it after printing the list.
+   */
+  static void requireComplete(JsonNode listing, String remedy) {
+    if (listing.path("truncated").asBoolean(false)) {
+      throw CliException.failed("the list is truncated; " + remedy);
+    }
   }
 
   CliClient newClient() {

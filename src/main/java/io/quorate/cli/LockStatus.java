@@ -52,6 +52,7 @@ final class LockStatus {
       if (!cli.isJson()) {
         printer().table(List.of("PATH", "HOLDER", "SINCE", "WAITING"), rows);
       }
+      requireComplete(listing, "list smaller subtrees with quorate locks PATH");
       return Cli.EXIT_OK;
     }
   }
@@ -62,8 +63,13 @@ final class LockStatus {
         command.client().send(Request.of("GET", CliClient.target("/locks", path))).json();
     if (command.cli.isJson()) {
       command.printer().json(lock);
-      return;
+    } else {
+      printLockTable(command, path, lock);
     }
+    CliCommand.requireComplete(lock, "list all lock nodes with quorate ls " + path);
+  }
+
+  private static void printLockTable(CliCommand command, String path, JsonNode lock) {
     var rows = new ArrayList<List<String>>();
     Map<String, JsonNode> sessions = sessions(command);
     for (String state : List.of("holders", "waiting")) {
@@ -95,8 +101,13 @@ final class LockStatus {
         command.client().send(Request.of("GET", CliClient.target("/groups", path))).json();
     if (command.cli.isJson()) {
       command.printer().json(group);
-      return;
+    } else {
+      printGroupTable(command, group);
     }
+    CliCommand.requireComplete(group, "list all members' znodes with quorate ls " + path);
+  }
+
+  private static void printGroupTable(CliCommand command, JsonNode group) {
     var rows = new ArrayList<List<String>>();
     Map<String, JsonNode> sessions = sessions(command);
     boolean hasLeader = false;

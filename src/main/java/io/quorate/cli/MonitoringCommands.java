@@ -242,9 +242,7 @@ final class MonitoringCommands {
                 .json();
         JsonNode rows = result.path("rows");
         rows.forEach(row -> print(row.path(0), row.path(0).asString("")));
-        if (result.path("truncated").asBoolean(false)) {
-          throw CliException.failed("the list is truncated; page through it with quorate query");
-        }
+        requireComplete(result, "page through it with quorate query");
         if (rows.isEmpty()) {
           System.err.println("quorate: " + id + " has no ephemeral znodes, or is no longer open");
         }

@@ -59,6 +59,7 @@ final class QueueCommands {
       if (!cli.isJson()) {
         printer().table(List.of("PATH", "READY", "TAKEN", "DELAYED", "OLDEST"), rows);
       }
+      requireComplete(listing, "list smaller subtrees with quorate queues PATH");
       return Cli.EXIT_OK;
     }
   }

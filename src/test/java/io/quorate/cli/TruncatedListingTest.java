@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
+import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -33,7 +34,17 @@ class TruncatedListingTest extends RecipeTestBase {
     assertThat(truncated.json().path("truncated").asBoolean(false)).isTrue();
     assertThat(truncated.json().path(kind).size()).isOne();
     assertThat(truncated.header("ETag")).isNotEqualTo(complete.header("ETag"));
-    assertThat(list(kind, root + "/a").json().has("truncated")).isEqualTo(lastParent.equals("a"));
+    boolean exceedsLimitAlone = lastParent.equals("a");
+    assertThat(list(kind, root + "/a").json().has("truncated")).isEqualTo(exceedsLimitAlone);
+    String statusCommand = kind.equals("locks") ? "lock" : "lead";
+    if (exceedsLimitAlone) {
+      assertIncomplete(statusCommand, root + "/a");
+    } else {
+      runOk(statusCommand, root + "/a");
+    }
+    if (kind.equals("locks")) {
+      assertIncomplete("locks", root);
+    }
   }
 
   @Test
@@ -48,6 +59,17 @@ class TruncatedListingTest extends RecipeTestBase {
     assertThat(complete.json().has("truncated")).isFalse();
     assertThat(truncated.json().path("truncated").asBoolean(false)).isTrue();
     assertThat(truncated.json().path("queues").size()).isEqualTo(LIMIT);
+    assertIncomplete("queues", "/many");
+  }
+
+  /** The command prints what it has received, and then fails. */
+  private static void assertIncomplete(String command, String path) {
+    for (String format : List.of("--output=table", "--output=json")) {
+      Result result = run(command, path, format);
+      assertThat(result.status()).as("%s %s %s", command, path, format).isOne();
+      assertThat(result.out()).isNotEmpty();
+      assertThat(result.err()).contains("the list is truncated");
+    }
   }
 
   private static RawResponse list(String kind, String path) {

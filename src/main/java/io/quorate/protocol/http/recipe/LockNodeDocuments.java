@@ -33,6 +33,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -81,7 +82,19 @@ final class LockNodeDocuments {
     List<LockNode> lockNodes = waitQueue.lockNodes(MAX_LISTED_NODES);
     var own = new EtagHash().add(mayRelease()).add(String.valueOf(lastGrantDocument()));
     ViewReader.View<Lock> view = view(lockNodes, () -> lock(lockNodes, acquisitionTimes));
-    return new ViewReader.View<>(view.etag() + "-" + own, view.dataBytes(), view.document());
+    return markIfTruncated(
+        new ViewReader.View<>(view.etag() + "-" + own, view.dataBytes(), view.document()),
+        lockNodes,
+        Lock::asTruncated);
+  }
+
+  /** Applies {@code mark} if the wait queue has more lock nodes than the {@code listed} ones. */
+  private <T> ViewReader.View<T> markIfTruncated(
+      ViewReader.View<T> view, List<LockNode> listed, UnaryOperator<T> mark) {
+    boolean isTruncated =
+        listed.size() == MAX_LISTED_NODES
+            && waitQueue.lockNodes(MAX_LISTED_NODES + 1).size() > MAX_LISTED_NODES;
+    return isTruncated ? view.with(List.of(), /* isTruncated= */ true, mark) : view;
   }
 
   /**
@@ -278,7 +291,10 @@ final class LockNodeDocuments {
 
   ViewReader.View<Group> group() {
     List<LockNode> lockNodes = waitQueue.lockNodes(MAX_LISTED_NODES);
-    return view(lockNodes, () -> new Group(leader(), members(lockNodes), null, null, null));
+    return markIfTruncated(
+        view(lockNodes, () -> new Group(leader(), members(lockNodes), null, null, null)),
+        lockNodes,
+        Group::asTruncated);
   }
 
   /** Lists each of the {@code changed} children as a member or as removed. */

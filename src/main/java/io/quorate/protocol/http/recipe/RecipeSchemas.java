@@ -129,6 +129,10 @@ final class RecipeSchemas {
                   "The locks below the path; present only in a response to /locks or /locks?path=.")
           @Nullable List<Lock> locks,
       @Schema(description = TRUNCATED) @Nullable Boolean truncated) {
+    Lock asTruncated() {
+      return new Lock(path, permits, holders, waiting, mayRelease, last, locks, true);
+    }
+
     Lock withLocks(List<Lock> below, boolean isTruncated) {
       return new Lock(
           path, permits, holders, waiting, mayRelease, last, below, isTruncated ? true : null);
@@ -198,6 +202,10 @@ final class RecipeSchemas {
       @Schema(description = "With since: the places of the members that have left.")
           @Nullable List<String> removed,
       @Schema(description = TRUNCATED) @Nullable Boolean truncated) {
+    Group asTruncated() {
+      return new Group(leader, members, groups, removed, true);
+    }
+
     Group withGroups(List<ListedGroup> below, boolean isTruncated) {
       return new Group(leader, members, below, removed, isTruncated ? true : null);
     }
