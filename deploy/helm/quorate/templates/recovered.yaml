@@ -3,7 +3,8 @@ The upgrade that ends a recovery starts the recovered member before the others. 
 could otherwise take the only place that onePerNode or zones.spread allows.
 
 The member gets this upgrade's pod template, so no rolling update takes it off its node again. Its container starts only once the upgrade has
-written the settings, because those of the recovery lack MEMBERS_MAY_START.
+written the settings, because those of the recovery lack MEMBERS_MAY_START. Other releases do not need that key, which a rollback to an
+earlier chart removes.
 */}}
 {{- $name := include "quorate.fullname" . }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}

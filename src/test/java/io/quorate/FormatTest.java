@@ -21,6 +21,8 @@ import org.junit.jupiter.api.Test;
  * Checks that sources are formatted with google-java-format. {@code tools/format} applies the
  * format, and {@code -Dformat.under=} limits the check to one directory. A regular build checks
  * only recently changed files, because checking all takes 20 s.
+ *
+ * <p>A Maven plugin would run google-java-format in Maven's JVM, which may be too old for it.
  */
 @Tag("static")
 class FormatTest {

@@ -18,6 +18,8 @@ import org.springframework.util.ClassUtils;
  * Enables Spring's ahead-of-time (AOT) bean definitions, which cuts startup time by 1/3. The build
  * evaluated their conditions against the built-in properties, so if a property is set that a
  * condition may read, Spring falls back to normal bean discovery.
+ *
+ * <p>Maven on Java older than 21 builds no such definitions.
  */
 final class AotInitialization implements ApplicationListener<ApplicationEnvironmentPreparedEvent> {
   private static final String AOT_ENABLED_PROPERTY = "spring.aot.enabled";

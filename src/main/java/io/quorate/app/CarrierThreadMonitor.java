@@ -16,6 +16,8 @@ import org.slf4j.LoggerFactory;
  * this way, the lock's holder cannot be scheduled and the HTTP server stops responding. Temporarily
  * raising the scheduler's parallelism lets the holder run, which unblocks the others.
  *
+ * <p>HTTP stalls for about 0.5 s instead of deadlocking.
+ *
  * <p>Confined to a single platform thread.
  */
 final class CarrierThreadMonitor {

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * content. A changes file is therefore a folder of write-once objects, its {@link FileParts}. It
  * stays one when it is re-encrypted, because MinIO does not list {@code a/b} while the object
  * {@code a} exists, and so the old parts could not be found and deleted.
+ *
+ * <p>A sync writes one small part, because replacing the last one would upload up to 4 MB and could
+ * disturb a restore. Merging the parts uploads a change up to 3 times.
  */
 final class S3ArchiveStore implements ArchiveStore {
   /** Above the attempt of any part that a whole object of an earlier release may hide. */

@@ -18,6 +18,9 @@ import java.nio.file.StandardOpenOption;
  * <p>The number distinguishes the batches of one start from those of another, so it must be
  * strictly increasing. It is therefore fsynced before use, and it is at least the wall-clock time,
  * which keeps it increasing even if the data directory is lost.
+ *
+ * <p>A number is also above the one that the cluster has recorded. After the loss of the directory,
+ * the first batch may be rejected once for that reason.
  */
 public final class BootCounter {
   private BootCounter() {}

@@ -44,6 +44,9 @@ import java.util.stream.Stream;
  * Its zxids and revisions start far above those of the old cluster. A client that has seen later
  * writes than the restored state is therefore not rejected as being ahead of the server, and a
  * watch that would miss events is told to resynchronize.
+ *
+ * <p>The revision counts 100 per millisecond since 2025. At that rate 14 digits last until 2053;
+ * the count then slows to 1 per millisecond.
  */
 public final class NewClusterDirectory {
   /** Marker file that exists during creation. It contains the remedy for an interrupted run. */

@@ -21,6 +21,11 @@ import org.jspecify.annotations.Nullable;
  * Enforces a member's {@code quorate.closed} until the log has closed the cluster, which needs a
  * leader. The member publishes closed states meanwhile, so the reads of every protocol are covered
  * from the first request. Immutable.
+ *
+ * <p>Apply ignores these states, so writes are checked before they are proposed. Unlike other
+ * cluster-wide keys, this one also applies after bootstrap, because ignoring it would leave an
+ * existing or restored cluster open. The exceptions for ZooKeeper clients, {@code DisclosedPaths}
+ * and {@code RedundantCreates}, act outside apply too.
  */
 final class ClosedAccess {
   private final ClusterSettings configured;

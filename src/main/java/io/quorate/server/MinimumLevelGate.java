@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * them in their order of arrival. The state is below that level while a member replays an old log,
  * and until the leader has raised the level of a new cluster or of old data.
  *
+ * <p>Because of this gate, only the package {@code state} knows the rules of lower levels.
+ *
  * <p>Thread-safe. Once open, the gate stays open and costs one volatile load.
  */
 final class MinimumLevelGate {

@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * {@link #nextItemName}. An item's version counts its delivery attempts. Its TTL is the lease under
  * {@code taken} and the delay under {@code delayed}. The czxid of a taken item is its fencing
  * token, which the item keeps as its pzxid when it returns to {@code ready}.
+ *
+ * <p>A name must not recur, because a worker that deduplicates by name would skip the new item.
  */
 public final class ItemQueue {
   public static final int PRIORITIES = 10;

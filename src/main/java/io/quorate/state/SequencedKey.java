@@ -8,6 +8,10 @@ import java.util.Optional;
  * An idempotency key that numbers a client's write and acknowledges earlier ones (Raft thesis,
  * §6.3). {@code clients/RULES.md} specifies the text. Apply depends on exactly which texts parse.
  *
+ * <p>A key lists the open writes instead of one number below which all are acknowledged. A long
+ * wait then keeps only its own result, and a record has a fixed maximum of results. A client with
+ * more writes in flight uses several records.
+ *
  * @param clientId identifies a sequence of writes within the key's scope
  * @param number the position of the write in that sequence, from 1
  * @param openNumbers the writes up to this one that the client may still retry, descending and

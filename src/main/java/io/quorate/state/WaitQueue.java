@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A query about one lock node searches the index, or counts a range of it by {@link
  * ZooVector#count}. Only {@link #holders} and {@link #lockNodes} visit each lock node, and {@link
  * #countAhead} does if readers are involved.
+ *
+ * <p>Lock nodes are ordered by fencing token, and readers also by sequence number, because
+ * Curator's downgrade reuses that of its write node.
  */
 public final class WaitQueue {
   /** The format level from which writers wait for kazoo's readers and Curator's downgrades. */

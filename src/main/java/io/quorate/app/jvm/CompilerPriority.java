@@ -14,6 +14,10 @@ import java.util.stream.Stream;
  * with C1 and without profiling, which is much cheaper.
  *
  * <p>An unprivileged process cannot raise a priority again, so it lasts as long as the thread.
+ *
+ * <p>Higher compile thresholds would help almost as much, but delay every cluster's peak
+ * throughput. A safepoint may wait for C2, so its nice value is not the highest. A priority has
+ * little effect under a CPU quota on a machine with idle cores.
  */
 final class CompilerPriority {
   private static final Path THREADS = Path.of("/proc/self/task");

@@ -16,6 +16,9 @@ import org.springframework.stereotype.Component;
  * compilation. Releasing it takes a full GC, so that is done only if the member is idle and its
  * tree is small. Under load the heap grows to several times the live data; once the load subsides,
  * the heap is shrunk concurrently.
+ *
+ * <p>Another collector than G1, or {@code -XX:G1PeriodicGCInterval}, disables the shrinking. It
+ * costs CPU time, and regrowth under the next load.
  */
 @Component
 final class IdleMemoryReleaser {

@@ -11,6 +11,8 @@ import javax.management.ObjectName;
  * Keeps HotSpot's optimizing compiler, C2, away from code that is hot only during startup: class
  * loading, reflection and the creation of beans. C1 still compiles it, and C2 may still inline it.
  * A JAR cannot carry JVM options, so the directives (JEP 165) are added at runtime.
+ *
+ * <p>In a start with {@code java -jar}, startup code would take most of C2's time.
  */
 public final class JitDirectives {
   private static final String DIRECTIVES =

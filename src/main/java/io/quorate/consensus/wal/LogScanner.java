@@ -19,6 +19,20 @@ import java.util.List;
 /**
  * Scans all segments when the log is opened, validates their records and finds the end of the log.
  * The scan is read-only: {@link WriteAheadLog} truncates a torn tail. Not thread-safe.
+ *
+ * <p>Each record carries the sequence number of the last record that was durable when it was
+ * written. An unreadable record is therefore either a torn tail, left by a crash, or one that a
+ * later record shows to have been durable. In the second case data has been lost, and the member
+ * fails to start.
+ *
+ * <p>Clients control a record's payload, and the checksum is not keyed, so a znode's data can
+ * imitate valid records. Such a record is announced by a marker record before it. If it is torn,
+ * its payload is not mistaken for later records. Its segment is never recycled.
+ *
+ * <p>A torn record was never acknowledged if one of its 512-byte sectors, including a partly used
+ * last one, is zeroed or holds an older record. If the payload itself has such sectors, the marker
+ * says so, and they do not count. Without that evidence, the member votes as if it still had the
+ * entry ({@code LostEntry}).
  */
 final class LogScanner {
   private static final String REMEDY =

@@ -8,6 +8,8 @@ import java.util.concurrent.TimeUnit;
  * Delays the queries for which this member's records may be stale, so that a current member
  * responds first. A member cannot distinguish its own partition from the loss of the quorum, so it
  * must still respond in the end. Confined to the DNS thread.
+ *
+ * <p>The delay covers every name of the zone, because unbound keeps one timeout per server.
  */
 final class DelayedQueries {
   static final int MAX_QUERIES = 10_000;

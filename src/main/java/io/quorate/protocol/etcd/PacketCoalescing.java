@@ -23,6 +23,9 @@ import java.util.concurrent.TimeUnit;
  * This handler delays that ACK while too little data is sent for the flow control window to matter.
  * Other pings are keep-alives and are never delayed.
  *
+ * <p>It depends on an internal Vert.x type and on Go's 8-byte ping payload. If either changes,
+ * calls take more CPU time.
+ *
  * <p>Confined to the connection's event loop.
  */
 final class PacketCoalescing extends ChannelOutboundHandlerAdapter {

@@ -19,6 +19,10 @@ import javax.net.ssl.TrustManager;
  * A TLS context that gets its delegate from a supplier for each new connection. A new delegate has
  * its own session cache and ticket keys, so it resumes no session of an earlier one.
  *
+ * <p>A port discards all TLS sessions on a reload, or when a client's certificate expires. The JDK
+ * cannot decline one ticket, and a rejection after the handshake would fail clients that have
+ * already renewed. Each client's next connection then needs a full handshake.
+ *
  * <p>Thread-safe if the supplier is. Servers must use an {@link SSLEngine}.
  */
 public final class SwitchingSslContext extends SSLContext {

@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * clients away, they may be at any member that offers the protocol, and need not come back. The
  * route is then <em>lost</em> for good, and counts the overload of all those members.
  *
+ * <p>The member and protocol of a session's last renewal are not replicated, so a new leader knows
+ * neither.
+ *
  * <p>Not thread-safe; the owner must synchronize access.
  */
 public final class HeartbeatRoutes {

@@ -13,6 +13,9 @@ import java.util.concurrent.CompletableFuture;
 /**
  * The RPC for the time until sessions expire. Only the leader knows it, because a client can send
  * its heartbeats to any member.
+ *
+ * <p>It needs no format level: an empty response makes {@code doctor} skip its check of silent lock
+ * holders.
  */
 public final class SessionDeadlines {
   /** As in a heartbeat report. */

@@ -26,6 +26,8 @@ import java.util.List;
  *   <li>The <em>enclosing</em> containers are the claimable ancestors. They stand for the parents
  *       that the write would have created, and so get the author's default ACL.
  * </ul>
+ *
+ * <p>The default ACL is a member's setting, so the command's author carries it.
  */
 final class ContainerClaims {
   /** Lets every client lock, and create the paths of its own recipes. */

@@ -7,6 +7,8 @@ import java.util.BitSet;
 /**
  * A Bloom filter of the subtrees that contain a changed path. It has no false negatives. Not
  * thread-safe while paths are added.
+ *
+ * <p>A history block gets its filter on the first search, so that writes maintain no index.
  */
 final class SubtreeFilter {
   private static final int PROBES = 3;

@@ -18,6 +18,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable. Updates go through a {@link TreeDraft}; each costs O(log n) and shares all
  * unchanged structure with the previous tree.
+ *
+ * <p>A znode's key is its parent's path, a zero byte and its name. Zero occurs in no path and sorts
+ * first, so the children form one range, sorted by name. A subtree is two ranges: the children, and
+ * all deeper descendants.
  */
 public final class ZnodeTree {
   private static final Comparator<byte[]> KEY_ORDER = ZooVector.UNSIGNED_BYTES;

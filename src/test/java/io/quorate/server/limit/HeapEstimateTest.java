@@ -28,7 +28,16 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Compares the estimates of admission with the real memory usage of {@link ExtremeWorkloads}. */
+/**
+ * Compares the estimates of admission with the real memory usage of {@link ExtremeWorkloads}.
+ *
+ * <p>The objects reachable from the state, after each step and after loading a snapshot, must not
+ * exceed the estimate of {@code HeapUsage}. That estimate, without histories and cached results,
+ * may grow by twice the charge of the write in flight; commands that are never charged, and rules,
+ * may also add twice the existing data. Apply may allocate 4 MB plus 32 times the bytes that it
+ * charges, adds, deletes or records in the history; for purges, rules and accounts, also those of
+ * the state. Every kind of command and every component of the state needs a workload.
+ */
 @Tag("campaign")
 class HeapEstimateTest {
   private static final HeapSize HEAP = new HeapSize(1 << 30, 0);

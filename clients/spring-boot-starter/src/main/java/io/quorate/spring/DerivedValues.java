@@ -19,6 +19,11 @@ import org.springframework.util.ReflectionUtils;
 /**
  * The properties that a bean's initialization changed, such as a default that a
  * {@code @PostConstruct} method derives from another property. Not thread-safe.
+ *
+ * <p>After a change outside the bean's prefix, a derived collection or map is kept if the
+ * initialization does not write to it and the bean has no injected inputs: beans, {@code @Value}
+ * members or an {@code Aware} interface. Another derived property is reset if it has a non-null
+ * default, changes on every run, or the bean has such inputs.
  */
 final class DerivedValues {
   private final List<SavedField> properties = new ArrayList<>();

@@ -16,6 +16,10 @@ import org.slf4j.LoggerFactory;
  * stalled client keeps it on the heap, so it is charged to that client's memory budget, and the
  * transfer is aborted if it does not fit.
  *
+ * <p>A size limit instead would cancel a watch on a large delete at every resume. The length costs
+ * an extra pass. JSON streams bypass Netty's HTTP encoder, because clients parse each HTTP chunk as
+ * one message.
+ *
  * <p>Confined to the connection's event loop.
  */
 final class ChunkedTransfer {

@@ -31,6 +31,9 @@ import org.springframework.web.socket.WebSocketSession;
  * One open {@code /calls} socket. Admits each call or rejects it at once, so the reader never waits
  * for calls. A call counts towards the limits until its response is sent, which bounds the memory
  * of a client that does not read. Thread-safe.
+ *
+ * <p>A call passes the port's {@code RequestScheduler}, then runs and waits on its own virtual
+ * thread. {@code CallCancellation} takes the place of a disconnect.
  */
 final class CallSocket implements RecordDecoder.Listener {
   static final int MAX_BODY_BYTES = 64 << 10;

@@ -14,6 +14,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A task may block, and the others then continue on another thread. Invariant: for every {@link
  * #TASKS_PER_THREAD} queued tasks, there is a thread that has not begun yet. A thread ends after
  * that many, so that requests get their share of the carrier threads. Thread-safe.
+ *
+ * <p>WebSocket events are written here with blocking calls, because Tomcat's asynchronous send
+ * would dispatch a task for each frame. Many sockets that stall at once delay the others by some
+ * thread starts.
  */
 public final class BatchingExecutor implements Executor {
   /** Small, because if all tasks block, each round of new threads takes only 1/8 of the queue. */

@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Tomcat's poller does not watch the socket meanwhile, so {@link #wake} causes its only event. A
  * second source of events would disturb the connection's next request.
+ *
+ * <p>A disconnect is instead detected by one read per parked request and second.
  */
 public final class ParkedRequest {
   /** The status under which the metrics count a request that was parked. It is never sent. */

@@ -19,6 +19,9 @@ import java.util.function.LongSupplier;
  * have little work. An instance's first pause is therefore short. Its limit doubles with each pause
  * that reaches it, and is reset after 1 s without a pause.
  *
+ * <p>The cost of the short first pauses is that a new flood can saturate the CPUs for a few
+ * seconds.
+ *
  * <p>An instance is used by one thread at a time.
  */
 public final class TimeSlice {

@@ -18,6 +18,9 @@ import org.springframework.util.StringUtils;
  * buffers for a whole TLS record, and the connection keeps only the bytes that are left over. Reads
  * accept a destination of any size, so the socket can have {@link ShrinkableBuffers}.
  *
+ * <p>Tomcat's buffers would be most of an idle connection's memory. The cost is one more copy of
+ * each received byte.
+ *
  * <p>Thread-safe: a WebSocket reads and writes concurrently. Nothing blocks under the monitor.
  */
 final class TlsChannel extends SecureNioChannel {

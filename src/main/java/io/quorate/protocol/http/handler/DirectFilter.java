@@ -24,6 +24,9 @@ import org.springframework.stereotype.Component;
  *
  * <p>Runs after the security filters. A waiting request holds no platform thread as long as the
  * container uses virtual threads, which is the default.
+ *
+ * <p>A filter that must see these requests needs an order below 0, and {@code
+ * http.server.requests.active} omits them.
  */
 public final class DirectFilter extends HttpFilter {
   /** Spring Security's filters have order -100, so requests that they reject never get here. */

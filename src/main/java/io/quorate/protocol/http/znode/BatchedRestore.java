@@ -29,6 +29,11 @@ import java.util.function.BiConsumer;
  * One request of a restore in several transactions. It checks all that remain, and applies the
  * first of them. The client repeats the request, which is planned anew, so the member keeps nothing
  * in between. Immutable.
+ *
+ * <p>A batch is conditional on its least recently written znode, or on its creates, so a paused
+ * member cannot repeat it after another run. A stale batch of mostly creates still applies if all
+ * of those znodes are deleted again. A deleted queue below the path must fit in one transaction,
+ * because the next plan would take a partial one for a live queue.
  */
 final class BatchedRestore {
   /** A request applies 1/4 of the batches, so that the repeated checks have a linear total cost. */

@@ -45,6 +45,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A file is under one encryption key or in plain text. If that is not the current write key, the
  * next save or compaction moves the checkpoint to a new file.
  *
+ * <p>Values above 4 MB are chunked, because MVStore holds 3 copies of a value while writing it.
+ *
  * <p>Thread-safe: state is guarded by {@code this}. A file lock keeps other processes out of the
  * directory.
  */
