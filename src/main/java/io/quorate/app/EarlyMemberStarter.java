@@ -25,7 +25,8 @@ import org.springframework.context.ApplicationListener;
 
 /**
  * Starts the member as soon as Spring has resolved the configuration. Spring creates the web server
- * concurrently, so leader election and ZooKeeper clients do not wait for HTTP.
+ * concurrently, so leader election and ZooKeeper clients do not wait for HTTP. The member does not
+ * read the configuration itself, because a second reader would have to agree on every spelling.
  *
  * <p>Spring does not wait for the checkpoint either: HTTP may open first, and reports the progress.
  * Only the {@code ApplicationReadyEvent} follows the load.

@@ -20,7 +20,8 @@ import java.util.regex.Pattern;
 /**
  * The standalone server as a child process, for an {@link EmbeddedMember} that serves HTTP. In the
  * caller's JVM, the server's Spring Boot would conflict with the application's version and read the
- * application's configuration. Not thread-safe.
+ * application's configuration. The cost is several seconds per start, and a second artifact. Not
+ * thread-safe.
  */
 final class ChildServer {
   private static final String JAR_PROPERTY = "quorate.jar";

@@ -26,7 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
  * leader is killed, clients are paused and their connections hang or break.
  *
  * <p>Options: {@code -Dquorate.campaign.seconds}, {@code -Dquorate.campaign.clients} (per
- * language), {@code -Dquorate.campaign.language=python} and {@code -Dquorate.seed}.
+ * language), {@code -Dquorate.campaign.language=python} and {@code -Dquorate.seed}. A run of 10 min
+ * or more also needs {@code -Djunit.jupiter.execution.timeout.mode=disabled}.
  */
 @Tag("campaign")
 @Tag("scheduled")

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A file written with O_DIRECT and O_DSYNC. Writes bypass the page cache, cover whole blocks and
  * are durable on return. This takes one system call instead of a write and an fsync, and half the
- * CPU time.
+ * CPU time. The cost is that lagging followers are served without the page cache.
  *
  * <p>The last, partial block stays in the buffer and is rewritten with the next append. Its
  * existing bytes are unchanged, so it does not matter which of its sectors reach the disk before a

@@ -145,8 +145,10 @@ final class VersionKeeper {
   }
 
   /**
-   * Restores {@code maxKeptBytes} after the recorded changes. The scopes were within their limits
-   * before, so the work is proportional to the size of the values that were replaced or deleted.
+   * Restores {@code maxKeptBytes} after the recorded changes. Versions are dropped in the order in
+   * which they were replaced or deleted, not written, so a value that was current for a year is
+   * still available just after a bad change. The scopes were within their limits before, so the
+   * work is proportional to the size of the values that were replaced or deleted.
    */
   void enforceLimits() {
     changedLimits.values().stream()

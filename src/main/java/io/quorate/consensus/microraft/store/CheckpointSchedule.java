@@ -121,7 +121,8 @@ public final class CheckpointSchedule {
   /**
    * Raises the limit at which proposals slow down and block, for a large data set. No checkpoint
    * completes while a compaction or a full checkpoint rewrites all data, so the log that arrives
-   * meanwhile grows with the data. The {@link #urgency} is unaffected. Called periodically.
+   * meanwhile grows with the data. A member that crashes then replays up to 1/2 of its data size.
+   * The {@link #urgency} is unaffected. Called periodically.
    */
   public void scaleLimit(long dataBytes, long freeDiskBytes) {
     scaledLimitBytes =
