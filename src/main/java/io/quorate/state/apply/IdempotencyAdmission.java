@@ -20,7 +20,7 @@ import java.util.List;
  * writer                                  share   of the space that is free in
  * any scope                               3       the capacity
  * the scope of an operator or a grantee   1/8     the capacity plus 1/8, the headroom
- * a client that has acknowledged a write  1/512   the capacity plus 1/8
+ * a client that has acknowledged a write  1/512   the capacity plus half of the headroom
  * </pre>
  *
  * <p>A scope above its share first evicts entries that have reached the minimum age. Invariants:
@@ -30,6 +30,7 @@ import java.util.List;
  *       equal shares.
  *   <li>As a table fills, clients with large results are rejected before those with small ones.
  *   <li>A rejected write still acknowledges, so clients can free the space that they fill.
+ *   <li>Any identity can have many clients, so half of the headroom is out of their reach.
  *   <li>Only operators write beyond the headroom, as they must to raise a lowered capacity.
  * </ul>
  *
@@ -44,7 +45,7 @@ final class IdempotencyAdmission {
   /** Gives both the size of the headroom and the share of a scope that may use it. */
   private static final int HEADROOM_DIVISOR = 8;
 
-  /** By default, a client may keep 24 KB in a table that is 75 % full, and 8 KB in a full one. */
+  /** By default, a client may keep 20 KB in a table that is 75 % full, and 4 KB in a full one. */
   private static final int CLIENT_SHARE_DIVISOR = 512;
 
   private final StateDraft draft;
@@ -102,7 +103,8 @@ final class IdempotencyAdmission {
   private boolean admitsClient(ClientRecord client) {
     RetentionTable<ClientRecord> table = draft.idempotencyCache.clients();
     long clientBytes = client.weightBytes() + maxResultBytes(submission);
-    long freeBytes = freeWithHeadroom(settings.maxKeyBytes(), table.weightBytes());
+    long capacityBytes = settings.maxKeyBytes();
+    long freeBytes = capacityBytes + headroom(capacityBytes) / 2 - table.weightBytes();
     boolean isWithinClientShare = clientBytes < freeBytes / CLIENT_SHARE_DIVISOR;
     return isWithinScopeShareOfBytes(table) || (client.hasAcknowledged() && isWithinClientShare);
   }
@@ -130,12 +132,12 @@ final class IdempotencyAdmission {
       // Others cannot use up an operator's headroom.
       return HEADROOM_DIVISOR * usedByScope < Math.ceilDiv(capacity, HEADROOM_DIVISOR);
     }
-    return HEADROOM_DIVISOR * usedByScope < freeWithHeadroom(capacity, used)
+    return HEADROOM_DIVISOR * usedByScope < capacity + headroom(capacity) - used
         && isGrantee(draft, identities);
   }
 
-  private static long freeWithHeadroom(long capacity, long used) {
-    return capacity - used + capacity / HEADROOM_DIVISOR;
+  private static long headroom(long capacity) {
+    return capacity / HEADROOM_DIVISOR;
   }
 
   /**

@@ -15,6 +15,7 @@ import io.quorate.state.RetentionTable;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.Submission.IdempotencyKey;
+import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import java.util.ArrayList;
@@ -130,6 +131,35 @@ class IdempotencyAdmissionTest {
     assertThat(fleet).allMatch(client -> complete("fleet", client, SMALL));
     assertThat(fleet.subList(0, 100)).allMatch(client -> complete("fleet", client, LARGE));
     assertThat(complete("other", new SequencedClient(0), SMALL)).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {10, 11})
+  void establishedClientsOfOneScopeLeaveHeadroomToGrantees(int level) {
+    prepare(level, 100_000, 8 * CAPACITY_BYTES);
+    var acl =
+        new Acl(
+            List.of(
+                new Acl.Entry(Acl.ALL, "world", "anyone"), new Acl.Entry(Acl.ALL, "sasl", "app")));
+    machine.apply(Submission.of(Author.CLUSTER, new Command.SetPolicy(ZPath.ROOT, acl)));
+    var grantee = new Author(0, Author.ANY_GENERATION, List.of(new Identity("sasl", "app")));
+    var flood = new ArrayList<SequencedClient>();
+    do {
+      flood.add(new SequencedClient(flood.size()));
+    } while (complete("flood", flood.getLast(), SMALL));
+    for (SequencedClient client : flood) {
+      for (int open = 0; open < 2; open++) {
+        write(new IdempotencyKey("flood", client.begin(keyCount++).key(), ""), SMALL);
+      }
+    }
+    assertThat(cache().clients().weightBytes()).isGreaterThan(8 * CAPACITY_BYTES);
+
+    for (int id = 0; id < 150; id++) {
+      var key = new IdempotencyKey("app", new SequencedClient(id).begin(keyCount++).key(), "");
+      Outcome outcome = machine.apply(new Submission(grantee, key, SMALL));
+
+      assertThat(outcome.isRejection()).as("client %d of the grantee", id).isFalse();
+    }
   }
 
   /** One scope sends any mix of writes, beside a steady client of its own and a modest scope. */
