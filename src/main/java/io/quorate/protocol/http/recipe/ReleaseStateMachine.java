@@ -12,6 +12,7 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
@@ -68,7 +69,7 @@ final class ReleaseStateMachine {
       }
       return active.stream()
           .filter(request -> request.session == write.author().sessionId())
-          .filter(request -> path.equals(request.recipePath))
+          .filter(request -> Objects.equals(path, request.recipePath))
           .map(request -> request.id)
           .findFirst();
     }
