@@ -5,8 +5,8 @@ import { el } from './dom.js';
 import { duplicateKeys, keysIn } from './duplicate-keys.js';
 import { isJson } from './value.js';
 
-/** The most insertions and deletions that a diff searches for. Beyond that, it would take seconds. */
-const MAX_EDIT_LENGTH = 1_000;
+/** The most insertions and deletions that a diff searches for. jsdiff's time grows with the cube of it, and blocks the tab. */
+const MAX_EDIT_LENGTH = 400;
 
 /** Lowers that limit for long texts: a diff compares up to (parts × edit length) pairs. */
 const MAX_COMPARISONS = 20_000_000;

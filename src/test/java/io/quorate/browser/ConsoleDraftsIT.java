@@ -55,10 +55,11 @@ class ConsoleDraftsIT extends ConsoleActionTestBase {
                   [...lines('first '), ...base, ...lines('last ')],
                   base.toReversed(),
                   [...base.slice(0, 2000).reverse(), ...base.slice(2000)],
+                  [...base.slice(0, 150).reverse(), ...base.slice(150, -150), ...base.slice(-150).reverse()],
                 ].map((yours) => merged(...[base, ['top', ...yours], theirs].map((text) => text.join('\\n'))).conflicts).join();""")
             .asString();
 
-    assertThat(conflicts).isEqualTo("0,1,0");
+    assertThat(conflicts).isEqualTo("0,1,0,1");
   }
 
   @Test
