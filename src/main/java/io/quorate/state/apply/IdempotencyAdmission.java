@@ -23,6 +23,8 @@ import java.util.List;
  * a client that has acknowledged a write  1/512   the capacity plus half of the headroom
  * </pre>
  *
+ * <p>The share of a client is 64 KB divided by the capacity, so 1/512 is its default.
+ *
  * <p>A scope above its share first evicts entries that have reached the minimum age. Invariants:
  *
  * <ul>
@@ -45,8 +47,8 @@ final class IdempotencyAdmission {
   /** Gives both the size of the headroom and the share of a scope that may use it. */
   private static final int HEADROOM_DIVISOR = 8;
 
-  /** By default, a client may keep 20 KB in a table that is 75 % full, and 4 KB in a full one. */
-  private static final int CLIENT_SHARE_DIVISOR = 512;
+  /** At any capacity, a client may keep 20 KB in a table that is 75 % full, 4 KB in a full one. */
+  private static final int CLIENT_SHARE_BYTES = 64 << 10;
 
   private final StateDraft draft;
   private final ClusterSettings settings;
@@ -105,7 +107,7 @@ final class IdempotencyAdmission {
     long clientBytes = client.weightBytes() + maxResultBytes(submission);
     long capacityBytes = settings.maxKeyBytes();
     long freeBytes = capacityBytes + headroom(capacityBytes) / 2 - table.weightBytes();
-    boolean isWithinClientShare = clientBytes < freeBytes / CLIENT_SHARE_DIVISOR;
+    boolean isWithinClientShare = clientBytes * capacityBytes < CLIENT_SHARE_BYTES * freeBytes;
     return isWithinScopeShareOfBytes(table) || (client.hasAcknowledged() && isWithinClientShare);
   }
 

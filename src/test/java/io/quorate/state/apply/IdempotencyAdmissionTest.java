@@ -134,6 +134,24 @@ class IdempotencyAdmissionTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"10, 64", "11, 64", "10, 1024", "11, 1024", "11, 8192"})
+  void establishedClientKeepsItsConcurrencyAtLoweredCapacity(int level, long capacityKb) {
+    prepare(level, 100_000, capacityKb << 10);
+    var established = new SequencedClient(0);
+    complete("fleet", established, SMALL);
+    long nextId = 1;
+    while (complete("fleet", new SequencedClient(nextId), SMALL)) {
+      nextId++;
+    }
+
+    for (int open = 1; open <= 16; open++) {
+      var key = new IdempotencyKey("fleet", established.begin(keyCount++).key(), "");
+
+      assertThat(write(key, SMALL)).as("concurrent write %d", open).isTrue();
+    }
+  }
+
+  @ParameterizedTest
   @ValueSource(ints = {10, 11})
   void establishedClientsOfOneScopeLeaveHeadroomToGrantees(int level) {
     prepare(level, 100_000, 8 * CAPACITY_BYTES);

@@ -288,8 +288,8 @@ class SequencedKeysTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"10, 13", "11, 12"})
-  void largeLastWritesOfManyClientsDoNotBlockSteadyClient(int level, int sixteenths) {
+  @CsvSource({"10", "11"})
+  void largeLastWritesOfManyClientsDoNotBlockSteadyClient(int level) {
     prepare(level);
     List<SequencedClient> others = LongStream.range(1, 90).mapToObj(SequencedClient::new).toList();
     complete(client);
@@ -302,8 +302,7 @@ class SequencedKeysTest {
       machine.apply(new Submission(Author.ANYONE, keyOf("scope", begin(each)), large));
     }
 
-    assertThat(records().weightBytes())
-        .isBetween(MAX_KEY_BYTES * sixteenths / 16, MAX_KEY_BYTES * (sixteenths + 1) / 16);
+    assertThat(records().weightBytes()).isBetween(MAX_KEY_BYTES * 13 / 16, MAX_KEY_BYTES * 14 / 16);
     assertThat(errorOf(complete(client))).isNull();
   }
 
