@@ -29,7 +29,8 @@ final class InterimAcls {
       var entries = new ArrayList<Acl.Entry>();
       granted.forEach(
           (grantee, perms) -> entries.add(new Acl.Entry(perms, grantee.scheme(), grantee.id())));
-      return new Acl(entries);
+      // An empty ACL is invalid. The caller is then an operator, which any ACL admits.
+      return entries.isEmpty() ? restored : new Acl(entries);
     }
 
     private static void grant(Map<Identity, Integer> granted, Acl acl, int mask) {
