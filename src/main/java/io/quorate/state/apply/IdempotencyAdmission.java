@@ -33,8 +33,11 @@ import java.util.List;
  *   <li>As a table fills, clients with large results are rejected before those with small ones.
  *   <li>A rejected write still acknowledges, so clients can free the space that they fill.
  *   <li>Any identity can have many clients, so half of the headroom is out of their reach.
- *   <li>Only operators write beyond the headroom, as they must to raise a lowered capacity.
+ *   <li>Only operators grow a table beyond the headroom, as they must to raise a lowered capacity.
+ *       Others write there only if they have evicted more than they add.
  * </ul>
+ *
+ * <p>Shares are checked before the write, so its result can exceed any of these limits.
  *
  * <p>An instance serves one write, and changes the cache of its draft. Not thread-safe.
  */
