@@ -48,7 +48,8 @@ function runsOf(texts, kept, isFolded) {
 
 /**
  * Both changes of `base` in one text. Where both changed the same line in different ways, it has the lines of both
- * between marks. So it has where both added the same key at different positions.
+ * between marks. So it has where both added the same key at different positions, and where it is ambiguous
+ * to which of several similar records a change belongs.
  *
  * @return `{text, conflicts}`, `conflicts` being the number of such places
  */
@@ -67,11 +68,11 @@ export function merged(base, yours, theirs) {
  * @param {(mine: string[], other: string[]) => string[]} [marked] renders a conflict; by default as yours
  */
 function mergedParts(texts, isContested, marked = (mine) => mine) {
-  // A document in one line is merged by its members.
+  // A document in one line is merged by its fields. Closing brackets are separate, so a record is the same when it becomes the last.
   const isOneLine = texts.every((text) => !text.includes('\n')) && texts.some((text) => /[,{[]/.test(text));
-  const [o, a, b] = texts.map((text) => (isOneLine ? text.split(/(?<=[,{[])/) : text.split('\n')));
-  const inA = common(o, a);
-  const inB = common(o, b);
+  const [o, a, b] = texts.map((text) => (isOneLine ? text.split(/(?<=[,{[])|(?=[}\]])/) : text.split('\n')));
+  const inA = anchors(o, a);
+  const inB = anchors(o, b);
   const out = [];
   let conflicts = 0;
   const decide = (was, mine, other) => {
@@ -79,7 +80,7 @@ function mergedParts(texts, isContested, marked = (mine) => mine) {
       out.push(...mine);
     } else if (same(mine, was) && !isContested(other)) {
       out.push(...other);
-    } else if (was.length > 1 && was.length === mine.length && was.length === other.length) {
+    } else if (was.length > 1 && isEditedInPlace(was, mine) && isEditedInPlace(was, other)) {
       was.forEach((part, i) => decide([part], [mine[i]], [other[i]]));
     } else {
       conflicts++;
@@ -99,6 +100,85 @@ function mergedParts(texts, isContested, marked = (mine) => mine) {
   });
   upTo(o.length, a.length, b.length);
   return { text: out.join(isOneLine ? '' : '\n'), conflicts };
+}
+
+/**
+ * The unchanged parts whose alignment is unambiguous. Only these separate one writer's change from the other's:
+ * a diff also pairs equal fields of different records.
+ *
+ * @param {string[]} base
+ * @param {string[]} edited
+ * @return {Map<number, number>} the index in `base` of each, and its index in `edited`
+ */
+function anchors(base, edited) {
+  const [inBase, inEdited] = [uniqueIndexes(base), uniqueIndexes(edited)];
+  const unique = [...inBase].filter(([part]) => inEdited.has(part)).map(([part, i]) => [i, inEdited.get(part)]);
+  const unchanged = common(base, edited);
+  // The diff filters last: a pair that it lacks still shows that records have shifted.
+  return new Map(withoutSliding(withoutReordered(unique), base, edited).filter(([i, j]) => unchanged.get(i) === j));
+}
+
+/**
+ * @param {string[]} parts
+ * @return {Map<string, number>} the index of each part that occurs once, in order
+ */
+function uniqueIndexes(parts) {
+  const indexes = new Map();
+  parts.forEach((part, i) => indexes.set(part, indexes.has(part) ? -1 : i));
+  return new Map([...indexes].filter(([, i]) => i >= 0));
+}
+
+/**
+ * Drops both pairs wherever two cross, since either may be the part that moved.
+ *
+ * @param {number[][]} pairs indexes in the base and the edited text, sorted by the first
+ * @return {number[][]}
+ */
+function withoutReordered(pairs) {
+  const sorted = pairs.map(([, j]) => j).sort((x, y) => x - y);
+  let highest = -1;
+  return pairs.filter(([, j], rank) => {
+    highest = Math.max(highest, j);
+    return j === highest && j === sorted[rank];
+  });
+}
+
+/**
+ * Drops the pairs that an inserted or deleted record may include. A record of n parts reaches up to n - 1 parts
+ * beyond the gap in which the diff shows it, over fields that have the same keys.
+ *
+ * @param {number[][]} pairs indexes in `base` and `edited`, ascending
+ * @param {string[]} base
+ * @param {string[]} edited
+ * @return {number[][]}
+ */
+function withoutSliding(pairs, base, edited) {
+  const keyOf = (part) => part.split(/[:=]/, 1)[0];
+  const ambiguous = new Set();
+  let [fromI, fromJ] = [0, 0];
+  for (const [toI, toJ] of [...pairs, [base.length, edited.length]]) {
+    const reach = Math.abs((toI - fromI) - (toJ - fromJ)) - 1;
+    const keys = new Set([...base.slice(fromI, toI), ...edited.slice(fromJ, toJ)].map(keyOf));
+    for (let i = Math.max(0, fromI - reach); i < Math.min(base.length, toI + reach); i++) {
+      if (keys.has(keyOf(base[i]))) {
+        ambiguous.add(i);
+      }
+    }
+    [fromI, fromJ] = [toI + 1, toJ + 1];
+  }
+  return pairs.filter(([i]) => !ambiguous.has(i));
+}
+
+/**
+ * Whether the parts correspond by index. A changed part that `was` has elsewhere may have shifted instead.
+ *
+ * @param {string[]} was
+ * @param {string[]} edited
+ * @return {boolean}
+ */
+function isEditedInPlace(was, edited) {
+  const known = new Set(was);
+  return was.length === edited.length && edited.every((part, i) => part === was[i] || !known.has(part));
 }
 
 /** Whether a text still has a mark of {@link merged}. The one between may be the line below a heading. */

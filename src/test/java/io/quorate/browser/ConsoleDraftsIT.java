@@ -63,6 +63,47 @@ class ConsoleDraftsIT extends ConsoleActionTestBase {
   }
 
   @Test
+  void mergeNeverMovesAChangeToASimilarRecord() throws Exception {
+    edit("/drafts/records", "old", "new");
+
+    // Each case is the base, yours, theirs and the right result. "a01" is {name: a, on: 0, weight:
+    // 1}.
+    String outcomes =
+        browser
+            .run(
+                """
+                const { merged } = await import('./console/differences.js');
+                const records = (list) => list.split(' ').map(([name, on, weight]) => ({ name, on, weight }));
+                const formats = [
+                  (list) => JSON.stringify(list),
+                  (list) => JSON.stringify(list, ['on', 'weight', 'name']),
+                  (list) => JSON.stringify(list, null, 2),
+                  (list) => list.map(({ name, on, weight }) => `- name: ${name}\\n  on: ${on}\\n  weight: ${weight}`).join('\\n'),
+                ];
+                const outcome = (lists, format) => {
+                  const [base, yours, theirs, right] = lists.map(records).map(format);
+                  const { text, conflicts } = merged(base, yours, theirs);
+                  if (conflicts > 0) {
+                    return 'conflict';
+                  }
+                  return text === right ? 'clean' : 'wrong';
+                };
+                return [
+                  ['a01 b01 c10', 'x10 a01 b01', 'a01 b11 c10', 'x10 a01 b11'],
+                  ['a16 b02', 'a06 x16 b02', 'a14 b02', 'a04 x16 b02'],
+                  ['a10 b10', 'x10 a10', 'a00 b10', 'x10 a00'],
+                  ['a12 b11 c10', 'b14 x11 c10', 'a12 b01 c10', 'b04 x11 c10'],
+                  ['a10 b04 c01 d01', 'a10 b05 x11 c01', 'a10 b04 c05 d01', 'a10 b05 x11 c05'],
+                  ['a14 b11 c04', 'a14 x11 b10', 'a14 b01 c04', 'a14 x11 b00'],
+                  ['a00 b00 c00', 'a10 b00 c00', 'a00 b01 c00', 'a10 b01 c00'],
+                  ['a00 b00 c00 d00', 'a00 b00 c00 d00 x00', 'a01 b00 c00 d00', 'a01 b00 c00 d00 x00'],
+                ].map((lists) => [...new Set(formats.map((format) => outcome(lists, format)))].join('/')).join();""")
+            .asString();
+
+    assertThat(outcomes).doesNotContain("wrong").endsWith(",clean,clean");
+  }
+
+  @Test
   void conflictShowsTheCurrentDraft() throws Exception {
     edit("/drafts/lagging", "old", "first");
     put("/drafts/lagging", "theirs");
