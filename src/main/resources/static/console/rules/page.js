@@ -42,6 +42,7 @@ class RuleSetList {
   element = el('div', { id: 'rule-sets' });
   #client;
   #requests = 0;
+  #shownRequest = 0;
   /** The rendered state. An unchanged list is not redrawn, which would lose the reports. */
   #drawn = '';
 
@@ -50,18 +51,23 @@ class RuleSetList {
     this.#client = client;
   }
 
+  /** Resolves once the list is at least as new as this call, even if a later call is in flight. */
   async refresh() {
     const request = ++this.#requests;
     const sets = await readRuleSets(this.#client).catch((failure) => failure);
     await this.#client.refreshAccess();
+    if (request < this.#shownRequest) {
+      return;
+    }
+    this.#shownRequest = request;
     const state = sets.message ?? JSON.stringify([sets, sets.map((set) => this.#mayEdit(set))],
       (name, value) => (name === 'usedBytes' || name === 'usedCount' ? undefined : value));
-    if (request === this.#requests && state !== this.#drawn) {
+    if (state !== this.#drawn) {
       this.#drawn = state;
       redraw(this.element, () => (!Array.isArray(sets) ? [refusal(sets)]
         : sets.length === 0 ? [el('p', { class: 'quiet' }, 'No rules.')] : sets.map((set) => this.#card(set))));
     }
-    if (request === this.#requests && Array.isArray(sets)) {
+    if (Array.isArray(sets)) {
       sets.forEach((set) => this.#cardOf(set)?.querySelector('.rule-quota').replaceChildren(...quotaLines(set)));
     }
   }

@@ -248,6 +248,41 @@ class RulesConsoleIT extends ConsoleTestBase {
   }
 
   @Test
+  void savedRulesShowTheirViolationsWhileAPollIsInFlight() throws Exception {
+    put("/polled/bad.json", "{");
+    open("#rules");
+    click("#rule-add");
+    type("#rule-scope", "/polled");
+    browser.run("document.querySelector('[name=format]').value = 'json';");
+    // The first read after the save waits for the next poll, whose response is slow.
+    browser.run(
+        """
+        const [realFetch, nextPoll] = [window.fetch, Promise.withResolvers()];
+        let readsSinceSave = null;
+        window.fetch = async (target, options) => {
+          const isRules = new URL(target, location).pathname === '/rules';
+          const read = isRules && readsSinceSave !== null ? ++readsSinceSave : 0;
+          const response = await realFetch(target, options);
+          if (isRules && options?.method === 'PUT') {
+            readsSinceSave = 0;
+          }
+          if (read !== 1 && read !== 2) {
+            return response;
+          }
+          const buffered = new Response(await response.text(), response);
+          if (read === 2) {
+            nextPoll.resolve();
+          }
+          await (read === 1 ? nextPoll.promise : new Promise((resolve) => setTimeout(resolve, 1000)));
+          return buffered;
+        };""");
+
+    click("#rule-save");
+
+    awaitText("[aria-label=\"Subtree /polled\"] .violations", "bad.json");
+  }
+
+  @Test
   void editorsShowViolationsBeforeSaving() throws Exception {
     String rule = "{\"format\":\"yaml\",\"schema\":" + POOL_SCHEMA + "}";
     put("/checked/application.yml", "pool: 10");
