@@ -279,7 +279,7 @@ class RulesConsoleIT extends ConsoleTestBase {
 
     click("#rule-save");
 
-    awaitText("[aria-label=\"Subtree /polled\"] .violations", "bad.json");
+    awaitText("[aria-label=\"Subtree /polled\"] .rule-report", "bad.json");
   }
 
   @Test
