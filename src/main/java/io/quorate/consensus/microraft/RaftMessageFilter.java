@@ -192,7 +192,8 @@ final class RaftMessageFilter implements Transport {
         }
       }
       case InstallSnapshotResponse response -> {
-        if (response.getTerm() >= state.term()) {
+        // MicroRaft would also serve the snapshot as a follower (workaround 34).
+        if (response.getTerm() >= state.term() && state.role() == RaftRole.LEADER) {
           handleResponse(raft, from, response);
         }
       }

@@ -2,7 +2,12 @@ package io.quorate.consensus.microraft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.microraft.model.impl.DefaultRaftModelFactory;
+import io.microraft.model.message.InstallSnapshotResponse;
 import io.quorate.consensus.microraft.Simulation.SimMember;
+import io.quorate.consensus.microraft.frame.PeerEndpoint;
+import io.quorate.consensus.microraft.frame.PeerFrame;
+import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -74,6 +79,71 @@ class CheckpointWorkaroundsTest extends SimulatedClusterTestBase {
     lagging.start();
 
     simulation.healAndVerify();
+  }
+
+  @Test
+  void restartedLeaderIgnoresRequestForSnapshotThatItLost() {
+    startCluster(3, 0);
+    SimMember leader = leader();
+    SimMember follower = follower();
+    proposeAt(leader, 20);
+    simulation.runFor(500);
+    leader.running().replicator.requestCheckpoint();
+    simulation.await("the leader takes a snapshot", 1_000, () -> snapshotIndexOf(leader) > 0);
+    long lostIndex = snapshotIndexOf(leader);
+    restartInIsolation(leader);
+    assertThat(snapshotIndexOf(leader)).isLessThan(lostIndex);
+
+    requestSnapshot(leader, follower, lostIndex);
+
+    simulation.healAndVerify();
+  }
+
+  @Test
+  void restartedLeaderCreatesNoSnapshotForLateRequest() throws IOException {
+    startCluster(3, 0);
+    SimMember leader = leader();
+    SimMember follower = follower();
+    proposeAt(leader, 20);
+    simulation.runFor(500);
+    leader.running().replicator.requestCheckpoint();
+    simulation.runFor(1_000);
+    restartInIsolation(leader);
+    assertThat(snapshotIndexOf(leader)).isPositive();
+
+    requestSnapshot(leader, follower, snapshotIndexOf(leader));
+
+    assertThat(leader.disk.list()).noneMatch(name -> name.startsWith("outgoing"));
+  }
+
+  /** The member stays in its term, as a follower. */
+  private void restartInIsolation(SimMember member) {
+    simulation.isolate(member.id, otherIds(member));
+    member.crash();
+    member.start();
+    simulation.runFor(50);
+  }
+
+  /** Delivers a request that was sent while {@code to} led its current term. */
+  private void requestSnapshot(SimMember to, SimMember from, long index) {
+    PeerEndpoint sender = from.running().replicator.member().identity().self();
+    InstallSnapshotResponse request =
+        new DefaultRaftModelFactory()
+            .createInstallSnapshotResponseBuilder()
+            .setGroupId("")
+            .setSender(sender)
+            .setTerm(nodeOf(to).state().term())
+            .setSnapshotIndex(index)
+            .setRequestedSnapshotChunkIndex(0)
+            .setQuerySequenceNumber(0)
+            .setFlowControlSequenceNumber(0)
+            .build();
+    deliver(to, sender, new PeerFrame.Raft(request, 0));
+    simulation.runFor(100);
+  }
+
+  private static long snapshotIndexOf(SimMember member) {
+    return nodeOf(member).state().log().snapshotIndex();
   }
 
   @Test
