@@ -1,5 +1,8 @@
 package io.quorate.state.apply;
 
+import static java.util.function.UnaryOperator.identity;
+
+import io.quorate.state.CachedResult;
 import io.quorate.state.ClientRecord;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.CommandTraversal;
@@ -41,7 +44,7 @@ import java.util.List;
  *
  * <p>An instance serves one write, and changes the cache of its draft. Not thread-safe.
  */
-final class IdempotencyAdmission {
+final class IdempotencyAdmission implements AdmissionRule {
   /** Limits the work of one write, as after the capacity was lowered. */
   private static final int MAX_EVICTIONS_PER_WRITE = 1_024;
 
@@ -65,7 +68,8 @@ final class IdempotencyAdmission {
     this.key = key;
   }
 
-  boolean admitPlainKey() {
+  @Override
+  public boolean admitPlainKey() {
     IdempotencyCache cache = draft.idempotencyCache;
     if (isWithinScopeShare(cache.results())) {
       return true;
@@ -74,7 +78,8 @@ final class IdempotencyAdmission {
     return admitsScope(draft.idempotencyCache.results());
   }
 
-  boolean admitSequencedKey(SequencedKey sequenced) {
+  @Override
+  public boolean admitSequencedKey(SequencedKey sequenced) {
     IdempotencyCache cache = draft.idempotencyCache;
     if (isWithinScopeShare(cache.clients())) {
       return true;
@@ -85,6 +90,16 @@ final class IdempotencyAdmission {
     }
     draft.idempotencyCache = draft.idempotencyCache.withoutAcknowledged(key, sequenced);
     return admitsScopeOrClient(sequenced);
+  }
+
+  @Override
+  public IdempotencyCache cacheWith(CachedResult cached) {
+    return draft.idempotencyCache.withResult(cached, identity());
+  }
+
+  @Override
+  public IdempotencyCache cacheWith(CachedResult cached, SequencedKey sequenced) {
+    return draft.idempotencyCache.withSequencedResult(cached, sequenced, identity());
   }
 
   private <E extends RetentionTable.Entry> RetentionTable<E> evicted(RetentionTable<E> table) {

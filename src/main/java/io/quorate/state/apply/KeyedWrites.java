@@ -1,7 +1,5 @@
 package io.quorate.state.apply;
 
-import static java.util.function.UnaryOperator.identity;
-
 import io.quorate.state.ApplyResult;
 import io.quorate.state.CachedResult;
 import io.quorate.state.Command;
@@ -20,7 +18,6 @@ import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import java.util.List;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /** Applies the submissions that have an idempotency key, each at most once. Stateless. */
 final class KeyedWrites {
@@ -63,9 +60,23 @@ final class KeyedWrites {
     if (isResultTooLarge(submission.command(), draft.level)) {
       return StateMachine.rejectionResult(draft, IdempotencyCache.RESULT_TOO_LARGE);
     }
-    return draft.level >= FormatLevel.FREE_SPACE_SHARES
-        ? applyIfAdmitted(draft, submission, key, sequenced)
-        : applyIfAdmittedByLegacyRule(draft, submission, key, sequenced);
+    AdmissionRule admission =
+        draft.level >= FormatLevel.FREE_SPACE_SHARES
+            ? new IdempotencyAdmission(draft, submission, key)
+            : new LegacyIdempotencyAdmission(draft, submission, key);
+    boolean isAdmitted =
+        sequenced == null ? admission.admitPlainKey() : admission.admitSequencedKey(sequenced);
+    if (!isAdmitted) {
+      return StateMachine.rejectionResult(draft, CACHE_FULL);
+    }
+    return dispatchAndCache(
+        draft,
+        submission,
+        key,
+        result ->
+            sequenced == null
+                ? admission.cacheWith(result)
+                : admission.cacheWith(result, sequenced));
   }
 
   private static ApplyResult replayCached(CachedResult cached, IdempotencyKey key, long zxid) {
@@ -80,48 +91,6 @@ final class KeyedWrites {
   private static boolean isResultTooLarge(Command command, int level) {
     return level >= FormatLevel.WORK_LIMITS
         && IdempotencyCache.maxResultBytes(command) > IdempotencyCache.MAX_RESULT_BYTES;
-  }
-
-  private static CommandResult applyIfAdmitted(
-      StateDraft draft,
-      Submission submission,
-      IdempotencyKey key,
-      @Nullable SequencedKey sequenced) {
-    var admission = new IdempotencyAdmission(draft, submission, key);
-    boolean isAdmitted =
-        sequenced == null ? admission.admitPlainKey() : admission.admitSequencedKey(sequenced);
-    if (!isAdmitted) {
-      return StateMachine.rejectionResult(draft, CACHE_FULL);
-    }
-    return dispatchAndCache(
-        draft,
-        submission,
-        key,
-        result ->
-            sequenced == null
-                ? draft.idempotencyCache.withResult(result, identity())
-                : draft.idempotencyCache.withSequencedResult(result, sequenced, identity()));
-  }
-
-  private static CommandResult applyIfAdmittedByLegacyRule(
-      StateDraft draft,
-      Submission submission,
-      IdempotencyKey key,
-      @Nullable SequencedKey sequenced) {
-    var admission = new LegacyIdempotencyAdmission(draft, submission, key);
-    boolean isAdmitted =
-        sequenced == null ? admission.admitPlainKey() : admission.admitSequencedKey(sequenced);
-    if (!isAdmitted) {
-      return StateMachine.rejectionResult(draft, CACHE_FULL);
-    }
-    return dispatchAndCache(
-        draft,
-        submission,
-        key,
-        result ->
-            sequenced == null
-                ? admission.cacheWith(result)
-                : admission.cacheWith(result, sequenced));
   }
 
   /**

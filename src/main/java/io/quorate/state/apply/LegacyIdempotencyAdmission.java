@@ -20,7 +20,7 @@ import java.util.Optional;
  * <p>It admits any write while an entry can be evicted, and evicts after the write. An instance
  * serves one write, and changes the cache of its draft. Not thread-safe.
  */
-final class LegacyIdempotencyAdmission {
+final class LegacyIdempotencyAdmission implements AdmissionRule {
   /** Once a table is 75 % full, a scope may use only 1/64 of the capacity. */
   private static final int SMALL_SCOPE_DIVISOR = 64;
 
@@ -48,14 +48,16 @@ final class LegacyIdempotencyAdmission {
     this.key = key;
   }
 
-  boolean admitPlainKey() {
+  @Override
+  public boolean admitPlainKey() {
     RetentionTable<CachedResult> table = draft.idempotencyCache.results();
     boolean hasSpace =
         draft.level >= FormatLevel.WORK_LIMITS ? hasSpaceForEntry(table) : isBelowCapacity(table);
     return hasSpace || table.canEvict(settings, draft.timeMs) || mayUseHeadroom(table);
   }
 
-  boolean admitSequencedKey(SequencedKey sequenced) {
+  @Override
+  public boolean admitSequencedKey(SequencedKey sequenced) {
     if (hasCapacity(sequenced)) {
       return true;
     }
@@ -64,7 +66,8 @@ final class LegacyIdempotencyAdmission {
   }
 
   /** Returns the cache with the result of a plain key, after evicting old ones for space. */
-  IdempotencyCache cacheWith(CachedResult cached) {
+  @Override
+  public IdempotencyCache cacheWith(CachedResult cached) {
     return draft.idempotencyCache.withResult(
         cached,
         table ->
@@ -76,7 +79,8 @@ final class LegacyIdempotencyAdmission {
   }
 
   /** Returns the cache with the result of a sequenced key, after evicting old records for space. */
-  IdempotencyCache cacheWith(CachedResult cached, SequencedKey sequenced) {
+  @Override
+  public IdempotencyCache cacheWith(CachedResult cached, SequencedKey sequenced) {
     IdempotencyCache cache = draft.idempotencyCache;
     Optional<ClientRecord> known =
         cache.clientOf(key, sequenced).map(client -> client.acknowledgedBy(sequenced));
