@@ -232,7 +232,10 @@ public final class SaslAuthenticator {
     }
   }
 
-  /** Reads the passwords by user name. Of several lines for one user, the last applies. */
+  /**
+   * Reads the passwords by user name. Of several lines for one user, the last applies. A user with
+   * an empty password is left out, because anyone could log in as that user.
+   */
   private static Map<String, String> passwords(Path file) throws IOException {
     requireOwnerOnly(file);
     var passwords = new HashMap<String, String>();
@@ -252,6 +255,7 @@ public final class SaslAuthenticator {
     } catch (IOException e) {
       throw new IOException(file + " cannot be read: " + e.getMessage(), e);
     }
+    passwords.values().removeIf(String::isEmpty);
     return passwords;
   }
 

@@ -104,6 +104,20 @@ class SaslAuthenticatorTest {
     assertThat(authenticate(users, "bob", password)).isPresent();
   }
 
+  /** A template whose variable is not set writes such a line. */
+  @ParameterizedTest
+  @ValueSource(strings = {"bob:", "bob: ", "bob:\"\"", "\"bob:\"", "bob:hunter2\nbob:"})
+  void emptyPasswordIsNoLogin(String lines) throws Exception {
+    Path users = writeUsersFile("alice:secret\n" + lines, StandardCharsets.UTF_8);
+
+    assertThat(authenticate(users, "alice", "secret")).isPresent();
+    for (String password : List.of("", "hunter2")) {
+      assertThatThrownBy(() -> authenticate(users, "bob", password))
+          .isInstanceOf(SaslException.class)
+          .hasMessageContaining("password for bob");
+    }
+  }
+
   /** With both lines, one file serves the members of this release and of the previous one. */
   @ParameterizedTest
   @ValueSource(strings = {" hunter2 ", "\"hunter2\"", "'hunter2'"})
