@@ -93,6 +93,10 @@ public final class Authenticator {
     }
     String id = DigestScheme.id(userAndPassword, algorithm);
     var identity = new Identity("digest", id);
+    if (colon == userAndPassword.length() - 1) {
+      // Anyone knows an empty password, and a script with an unset variable configures one.
+      return List.of(identity);
+    }
     return isSuper(id) ? List.of(Identity.SUPER, identity) : identitiesOf(identity);
   }
 

@@ -73,8 +73,10 @@ public final class EtcdPasswords {
         : Optional.empty();
   }
 
+  /** An empty password never matches, because anyone could log in with it. */
   public static boolean matches(PasswordHash stored, String password) {
-    if (stored.isNone()) {
+    // Both algorithms hash a password of NUL characters like an empty one.
+    if (stored.isNone() || password.isEmpty() || password.startsWith("\0")) {
       return false;
     }
     if (stored.salt().size() > 0) {

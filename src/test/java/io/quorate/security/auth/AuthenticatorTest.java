@@ -55,6 +55,18 @@ class AuthenticatorTest {
     assertThat(WITHOUT_SUPERUSER.basic("root", "right")).doesNotContain(Identity.SUPER);
   }
 
+  @Test
+  void emptyPasswordGrantsNoSuperuser() {
+    var root = new Identity("digest", DigestScheme.id("root:"));
+    var ops = new Identity("digest", DigestScheme.id("ops:"));
+    var admin = new Identity("digest", DigestScheme.id("admin:secret:"));
+    var authenticator = new Authenticator(Optional.of(root.id()), List.of(ops, admin));
+
+    assertThat(authenticator.basic("root", "")).containsExactly(root);
+    assertThat(authenticator.basic("ops", "")).containsExactly(ops);
+    assertThat(authenticator.basic("admin", "secret:")).contains(Identity.SUPER);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"", "root", "root:right", ":kZ9NzSEtrVEoKGt4Yyk1oKBf5Wg="})
   void malformedSuperDigestIsRejectedOnConstruction(String text) {

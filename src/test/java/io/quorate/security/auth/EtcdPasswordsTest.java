@@ -15,6 +15,15 @@ class EtcdPasswordsTest {
   }
 
   @Test
+  void emptyPasswordNeverMatches() {
+    var hash = EtcdPasswords.hash("");
+
+    assertThat(EtcdPasswords.matches(hash, "")).isFalse();
+    assertThat(EtcdPasswords.matches(hash, "\0")).isFalse();
+    assertThat(EtcdPasswords.matches(hash, "\0".repeat(72) + "x")).isFalse();
+  }
+
+  @Test
   void shortPasswordAcceptsNoSuffix() {
     assertThat(EtcdPasswords.matches(EtcdPasswords.hash("pw"), "pw" + "x".repeat(80))).isFalse();
   }
