@@ -49,7 +49,8 @@ function runsOf(texts, kept, isFolded) {
 /**
  * Both changes of `base` in one text. Where both changed the same line in different ways, it has the lines of both
  * between marks. So it has where both added the same key at different positions, and where it is ambiguous
- * to which of several similar records a change belongs.
+ * to which of several similar records a change belongs. A record that was replaced in place has the same text as an
+ * edited one, so it gets the other writer's changes.
  *
  * @return `{text, conflicts}`, `conflicts` being the number of such places
  */
