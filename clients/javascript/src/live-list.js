@@ -1,4 +1,5 @@
 import { Cache } from './cache.js';
+import { QuorateError } from './error.js';
 import { Listeners } from './listeners.js';
 import { backoffMs, limitsOf, sleep } from './time.js';
 
@@ -11,6 +12,9 @@ import { backoffMs, limitsOf, sleep } from './time.js';
  * @property {(left: string, right: string) => number} compareKeys the order of the list
  * @property {(document: any) => unknown} [summaryOf] a value that each response has in full
  */
+
+/** A list that is too large is costly to fetch, and rarely shrinks soon. */
+const TOO_LARGE_RETRY_MS = 30_000;
 
 function areEqual(left, right) {
   return JSON.stringify(left) === JSON.stringify(right);
@@ -124,7 +128,8 @@ export class LiveList {
           logger?.warn?.(`Cannot list ${this.#format.field}; retrying: resource=${this.#resource}, reason=${e.message}`);
         }
         this.#needsWholeList = true;
-        await sleep(backoffMs(this.#failures++), signal, closed);
+        const delayMs = backoffMs(this.#failures++) + (e.code === 'TOOLARGE' ? TOO_LARGE_RETRY_MS : 0);
+        await sleep(delayMs, signal, closed);
       }
     }
     this.#isRefreshing = false;
@@ -164,6 +169,9 @@ export class LiveList {
   #apply(response) {
     const { field, entryOf, summaryOf } = this.#format;
     const document = response.fields(field);
+    if (document.truncated) {
+      throw new QuorateError('TOOLARGE', `${this.#resource} has too many entries to list; split it`);
+    }
     const zxid = BigInt(response.header('Quorate-Zxid'));
     const entries = document[field].map(entryOf);
     const summary = summaryOf?.(document);

@@ -109,6 +109,24 @@ test('a service requests the whole list after an error', async (t) => {
   assert.deepEqual(sinces(), ['0x4f', null]);
 });
 
+test('a truncated list cannot be opened', async (t) => {
+  const { member, q } = await start(t);
+  member.respond = () => ({ members: [], truncated: true });
+
+  await assert.rejects(q.group('/f'), { code: 'TOOLARGE' });
+});
+
+test('a truncated list does not replace the last one', async (t) => {
+  const { member, service, ids } = await following(t);
+  member.zxid = '0x50';
+  member.respond = () => ({ instances: [{ id: 'b' }], truncated: true });
+
+  member.create('/f/c', '0x50');
+
+  await eventually(() => !service.current);
+  assert.equal(ids(), 'bd');
+});
+
 test('a service stays current with a member that rejects the parameter since', async (t) => {
   const { member, service, ids } = await following(t);
   const states = [];

@@ -69,6 +69,22 @@ class IncrementalListTest(unittest.TestCase):
         self.assertEqual(self.change("0x40.0", listing("0x40", "e")), "e:80")
         self.assertEqual(self.since, ["none", "0x1f", "0x2f", "0x3f"])
 
+    def test_truncated_list_cannot_be_opened(self) -> None:
+        self.replies = [listing("0x5", "b", truncated=True)]
+
+        with self.assertRaises(quorate.QuorateError) as raised:
+            self.open()
+
+        self.assertEqual(raised.exception.code, "TOOLARGE")
+
+    def test_truncated_list_does_not_replace_the_last_one(self) -> None:
+        self.open()
+
+        with mock.patch("quorate._live_lists.TOO_LARGE_RETRY_SECONDS", 0), self.assertLogs("quorate", logging.WARNING):
+            ids = self.change("0x20.0", listing("0x20", "b", truncated=True), listing("0x20", "b", "c"))
+
+        self.assertEqual(ids, "b:80 c:80")
+
     def test_event_that_a_response_has_covered_causes_no_request(self) -> None:
         self.open()
         self.change("0x20.0", listing("0x22", "a", removed=[]))

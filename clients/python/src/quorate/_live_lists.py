@@ -25,6 +25,8 @@ from ._runtime import (
     spawn,
 )
 
+TOO_LARGE_RETRY_SECONDS = 30  # a list that is too large is costly to fetch, and rarely shrinks soon
+
 T = TypeVar("T")
 T_co = TypeVar("T_co", covariant=True)
 AsyncSelf = TypeVar("AsyncSelf", bound="AsyncLiveList[Any]")
@@ -181,6 +183,8 @@ class AsyncLiveList(Generic[T]):
                 log.warning("Cannot update the list; retrying: resource=%s, reason=%s", self._resource, e)
             self._failures += 1
             self._needs_whole_list = True
+            if isinstance(e, QuorateError) and e.code == "TOOLARGE":
+                await sleep(TOO_LARGE_RETRY_SECONDS, self._closed, self._members.closed)
             return
         # A response can precede the event that caused its request, which must then be repeated.
         self._failures = 0 if self._zxid >= expected_zxid else self._failures + 1
@@ -200,6 +204,8 @@ class AsyncLiveList(Generic[T]):
         return _Listing.of(await call.send(), self._format)
 
     def _apply(self, listing: _Listing) -> None:
+        if listing.document.get("truncated"):
+            raise QuorateError(f"{self._resource} has too many entries to list; split it", "TOOLARGE")
         self._cluster = listing.cluster
         self._zxid = self._since = listing.zxid
         leader = listing.document.get("leader")

@@ -1,6 +1,7 @@
 package io.quorate.client;
 
 import io.quorate.client.internal.retry.Backoff;
+import io.quorate.client.internal.retry.Errors;
 import io.quorate.client.internal.retry.ListenerQueue;
 import io.quorate.client.internal.retry.Request;
 import io.quorate.client.internal.retry.Response;
@@ -26,6 +27,9 @@ import java.util.function.Function;
  * <p>Thread-safe. Holds the cache until it or its client is closed.
  */
 final class LiveList<T> implements AutoCloseable {
+  /** A list that is too large is costly to fetch, and rarely shrinks soon. */
+  private static final long TOO_LARGE_RETRY_MS = 30_000;
+
   private final ClusterClient cluster;
   private final String resource;
   private final Format<T> format;
@@ -172,6 +176,9 @@ final class LiveList<T> implements AutoCloseable {
                     .formatted(format.field(), resource, e.getMessage()));
       }
       isFailing = true;
+      if (e instanceof QuorateException error && error.errorCode() == ErrorCode.TOOLARGE) {
+        cluster.sleep(TOO_LARGE_RETRY_MS);
+      }
     }
     return !isFailing;
   }
@@ -189,6 +196,10 @@ final class LiveList<T> implements AutoCloseable {
   }
 
   private void apply(Response response) {
+    if (Boolean.TRUE.equals(response.json().get("truncated"))) {
+      throw Errors.notApplied(
+          ErrorCode.TOOLARGE, resource + " has too many entries to list; split it");
+    }
     List<Map<String, Object>> changed = Json.objects(response.listField(format.field()));
     if (response.json().containsKey("removed")) {
       Json.strings(response.field("removed")).forEach(entries::remove);

@@ -3,6 +3,7 @@ package io.quorate.client;
 import static io.quorate.client.CacheTest.bookmark;
 import static io.quorate.client.CacheTest.created;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.quorate.client.internal.support.Json;
@@ -12,6 +13,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -21,6 +23,8 @@ class LiveListTest {
   private static final Map<String, Object> FIRST = member("first", "z-latch-0000000001");
   private static final Map<String, Object> SECOND = member("second", "y-latch-0000000002");
   private static final Map<String, Object> THIRD = member("third", "x-latch-0000000003");
+  private static final Map<String, Object> TRUNCATED =
+      Map.of("members", List.of(FIRST), "truncated", true);
 
   private final CompletableFuture<FakeMember.ReceivedRequest> stream = new CompletableFuture<>();
   private final List<String> queries = new CopyOnWriteArrayList<>();
@@ -102,6 +106,42 @@ class LiveListTest {
                     200, headers, Json.write(request.query() == null ? wholeList : difference)));
 
     assertEquals(List.of("third"), ids);
+  }
+
+  @Test
+  void truncatedListCannotBeOpened() throws Exception {
+    try (var member = new FakeMember(request -> respond(request, "0x5", TRUNCATED));
+        var q = QuorateTest.to(member).connect()) {
+      QuorateException error = assertThrows(QuorateException.class, () -> q.group("/g"));
+
+      assertEquals(ErrorCode.TOOLARGE, error.errorCode());
+    }
+  }
+
+  @Test
+  void truncatedListDoesNotReplaceTheLastOne() throws Exception {
+    var responses = new AtomicInteger();
+    FakeMember.Handler handler =
+        request -> {
+          if (request.path().equals("/watch")) {
+            request.stream(created("0x5.1", "/g", "") + bookmark("0x5"));
+            stream.complete(request);
+          } else if (responses.incrementAndGet() <= 2) {
+            respond(request, "0x5", Map.of("members", List.of(FIRST, SECOND)));
+          } else {
+            respond(request, "0x9", TRUNCATED);
+          }
+        };
+    try (var member = new FakeMember(handler);
+        var q = QuorateTest.to(member).connect();
+        var group = q.group("/g")) {
+      Waits.until(() -> responses.get() == 2);
+
+      Waits.result(stream).stream(created("0x9.1", "/g/x-latch-0000000003", ""));
+
+      Waits.until(() -> !group.current());
+      assertEquals(2, group.members().size());
+    }
   }
 
   @Test
