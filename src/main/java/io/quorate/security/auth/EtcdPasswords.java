@@ -73,10 +73,14 @@ public final class EtcdPasswords {
         : Optional.empty();
   }
 
+  /** Includes a password that starts with NUL: both algorithms hash NULs like the empty one. */
+  public static boolean isEmpty(String password) {
+    return password.isEmpty() || password.startsWith("\0");
+  }
+
   /** An empty password never matches, because anyone could log in with it. */
   public static boolean matches(PasswordHash stored, String password) {
-    // Both algorithms hash a password of NUL characters like an empty one.
-    if (stored.isNone() || password.isEmpty() || password.startsWith("\0")) {
+    if (stored.isNone() || isEmpty(password)) {
       return false;
     }
     if (stored.salt().size() > 0) {

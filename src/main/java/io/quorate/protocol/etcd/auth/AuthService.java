@@ -141,7 +141,8 @@ public final class AuthService {
     CompletableFuture<PasswordHash> password =
         request.getOptions().getNoPassword()
             ? completedFuture(PasswordHash.NONE)
-            : passwordHash(request.getPassword(), request.getHashedPassword(), client);
+            : passwordHash(
+                request.getName(), request.getPassword(), request.getHashedPassword(), client);
     return password
         .thenCompose(
             hash -> submitChange(client, new AccountChange.AddUser(request.getName(), hash)))
@@ -150,18 +151,25 @@ public final class AuthService {
 
   public CompletableFuture<AuthUserChangePasswordResponse> changePassword(
       AuthUserChangePasswordRequest request, EtcdCaller client) {
-    return passwordHash(request.getPassword(), request.getHashedPassword(), client)
+    return passwordHash(
+            request.getName(), request.getPassword(), request.getHashedPassword(), client)
         .thenCompose(
             hash -> submitChange(client, new AccountChange.ChangePassword(request.getName(), hash)))
         .thenApply(header -> AuthUserChangePasswordResponse.newBuilder().setHeader(header).build());
   }
 
   private CompletableFuture<PasswordHash> passwordHash(
-      String password, String hashed, EtcdCaller client) {
+      String user, String password, String hashed, EtcdCaller client) {
     authenticator
         .permissionsOf(client)
         .requireAccountManager(); // before spending CPU time on hashing
     if (hashed.isEmpty()) {
+      // Root could not log in to correct it. Other users may have one, as in etcd.
+      if (user.equals(Accounts.ROOT) && EtcdPasswords.isEmpty(password)) {
+        throw EtcdException.serverError(
+            GrpcStatus.INVALID_ARGUMENT,
+            "the password of root is empty; set one, or use --no-password with certificates");
+      }
       return store.logins().hash(password, client.peer().name(), client.memory()::isClosed);
     }
     return completedFuture(

@@ -159,6 +159,21 @@ class AuthServiceTest {
     assertThat(token("bob", "given")).startsWith("bob.");
   }
 
+  @Test
+  void rootCannotBeLockedOutByAnEmptyPassword() {
+    String empty =
+        "etcdserver: the password of root is empty; set one, or use --no-password with certificates";
+    assertRejected(empty, () -> addUserWithHash("root", ""));
+    addUserWithHash("bob", "");
+    setUp();
+    var change = AuthUserChangePasswordRequest.newBuilder().setName("root").build();
+
+    assertRejected(
+        empty, () -> auth.changePassword(change, callerWith(token("root", "pw"))).join());
+    assertRejected(AUTH_FAILED, () -> token("bob", ""));
+    assertThat(token("root", "pw")).startsWith("root.");
+  }
+
   private void addUserWithHash(String name, String hashed) {
     auth.addUser(
             AuthUserAddRequest.newBuilder().setName(name).setHashedPassword(hashed).build(),
