@@ -55,7 +55,7 @@ final class ServiceMetrics implements MeterBinder {
       var catalog = new ServiceCatalog(state, List.of(Identity.SUPER), SecretMask.NONE);
       counts =
           catalog.servicesWithHealth(base).stream()
-              .flatMap(service -> catalog.health(service).stream())
+              .flatMap(catalog::health)
               .filter(health -> !health.isAbsent())
               .collect(Collectors.groupingBy(InstanceHealth::status, Collectors.counting()));
       countedZxid = state.zxid();

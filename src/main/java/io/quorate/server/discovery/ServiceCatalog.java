@@ -7,7 +7,6 @@ import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -67,9 +66,9 @@ public final class ServiceCatalog {
 
   /**
    * Returns the registered and the failing instances of a service, and the absent ones that are
-   * under maintenance, sorted by ID.
+   * under maintenance. Parses them lazily.
    */
-  public List<InstanceHealth> health(ZPath service) {
+  public Stream<InstanceHealth> health(ZPath service) {
     Stream<InstanceHealth> absent =
         isVisibleOrAbsent(service)
             ? DiscoveryTree.DRAINS.instances(state, service).stream()
@@ -81,10 +80,8 @@ public final class ServiceCatalog {
                 .flatMap(path -> failing(path).stream())
             : Stream.empty();
     return Stream.concat(
-            instances(children(service)).map(instance -> new InstanceHealth(instance, null, false)),
-            Stream.concat(failing, absent))
-        .sorted(Comparator.comparing(health -> health.instance().id()))
-        .toList();
+        instances(children(service)).map(instance -> new InstanceHealth(instance, null, false)),
+        Stream.concat(failing, absent));
   }
 
   /** Like {@link #children}, with the services that have reports or drains and no znode. */

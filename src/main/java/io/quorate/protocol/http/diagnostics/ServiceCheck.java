@@ -7,6 +7,7 @@ import io.quorate.server.discovery.ServiceCatalog;
 import io.quorate.server.discovery.ServiceInstance;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -31,18 +32,17 @@ final class ServiceCheck {
       if (catalog.instances(catalog.children(service)).anyMatch(ServiceInstance::enabled)) {
         continue;
       }
-      List<InstanceHealth> instances = countable.health(service);
-      long failing =
-          instances.stream().filter(instance -> instance.status() == Status.FAILING).count();
+      List<Status> statuses = countable.health(service).map(InstanceHealth::status).toList();
+      long failing = Collections.frequency(statuses, Status.FAILING);
       if (failing > 0) {
         down.add(
             service,
             failing,
             () ->
                 "the service %s has no passing instance (%d failing, %d drained)"
-                    .formatted(service.name(), failing, instances.size() - failing),
+                    .formatted(service.name(), failing, statuses.size() - failing),
             "fix or restart its instances; the console's Services page shows the output of their checks");
-      } else if (!instances.isEmpty() && inspection.maySee(service)) {
+      } else if (!statuses.isEmpty() && inspection.maySee(service)) {
         findings.warn("all instances of the service " + service.name() + " are drained");
       }
     }

@@ -20,6 +20,7 @@ import io.quorate.server.discovery.DiscoveryTree;
 import io.quorate.server.discovery.ServiceCatalog;
 import io.quorate.server.discovery.ServiceInstance;
 import io.quorate.server.history.ChangedChildren;
+import io.quorate.server.overload.ClientMemoryBudget;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.tree.Bytes;
@@ -28,7 +29,6 @@ import io.quorate.state.tree.Znode;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -47,6 +47,7 @@ class ServiceController implements ServiceApi {
   private final Registrations registrations;
   private final ServiceWrites writes;
   private final Coordinator coordinator;
+  private final ClientMemoryBudget memoryBudget;
   private final ZPath base;
 
   ServiceController(
@@ -56,6 +57,7 @@ class ServiceController implements ServiceApi {
       Registrations registrations,
       ServiceWrites writes,
       Coordinator coordinator,
+      ClientMemoryBudget memoryBudget,
       MemberConfiguration configuration) {
     this.httpAuthenticator = httpAuthenticator;
     this.secretMasks = secretMasks;
@@ -63,6 +65,7 @@ class ServiceController implements ServiceApi {
     this.registrations = registrations;
     this.writes = writes;
     this.coordinator = coordinator;
+    this.memoryBudget = memoryBudget;
     this.base = ZPath.of(configuration.services().path());
   }
 
@@ -112,16 +115,17 @@ class ServiceController implements ServiceApi {
         request,
         path,
         List.of(),
+        filter,
         state ->
             changed
                 .apply(state)
                 .map(children -> dataBytes(state, children))
                 .orElseGet(() -> dataBytesBelow(state, path)),
-        (state, catalog) ->
+        (state, catalog, listed) ->
             changed
                 .apply(state)
-                .map(children -> ServiceDocuments.changes(catalog, path, children, filter))
-                .orElseGet(() -> ServiceDocuments.service(catalog, path, filter)));
+                .map(children -> ServiceDocuments.changes(catalog, path, children, listed))
+                .orElseGet(() -> ServiceDocuments.service(catalog, path, listed)));
   }
 
   @Override
@@ -129,7 +133,7 @@ class ServiceController implements ServiceApi {
     return switch (RequestTarget.of(request).choice("view", "")) {
       case "prometheus" -> listTargets(request);
       case "health" -> listHealth(request);
-      default -> listing(request, base, catalog -> ServiceDocuments.services(catalog, base));
+      default -> summary(request, List.of(), catalog -> ServiceDocuments.services(catalog, base));
     };
   }
 
@@ -139,27 +143,30 @@ class ServiceController implements ServiceApi {
   }
 
   private Response health(ApiRequest request, ZPath path) {
-    Predicate<ServiceInstance> filter = metadataFilter(request);
     return listing(
         request,
         path,
         DiscoveryTree.subtreesOf(path),
-        catalog -> ServiceDocuments.health(catalog, path, filter));
+        metadataFilter(request),
+        (state, catalog, listed) -> ServiceDocuments.health(catalog, path, listed));
   }
 
   @Override
   public Response listHealth(ApiRequest request) {
-    return listing(
+    return summary(
         request,
-        base,
         List.of(DiscoveryTree.root()),
         catalog -> ServiceDocuments.healthSummaries(catalog, base));
   }
 
   @Override
   public Response listTargets(ApiRequest request) {
-    Predicate<ServiceInstance> filter = filter(request);
-    return listing(request, base, catalog -> ServiceDocuments.targets(catalog, base, filter));
+    return listing(
+        request,
+        base,
+        List.of(),
+        filter(request),
+        (state, catalog, listed) -> ServiceDocuments.targets(catalog, base, listed));
   }
 
   private ZPath znode(ApiRequest request, int depth) {
@@ -203,9 +210,19 @@ class ServiceController implements ServiceApi {
     return filter;
   }
 
-  private Response listing(
-      ApiRequest request, ZPath path, Function<ServiceCatalog, Object> builder) {
-    return listing(request, path, List.of(), builder);
+  private interface ListingBuilder {
+    /** Returns a document that retains only the instances that {@code listed} accepts. */
+    Object build(State state, ServiceCatalog catalog, Predicate<ServiceInstance> listed);
+  }
+
+  private Response summary(
+      ApiRequest request, List<ZPath> others, Function<ServiceCatalog, Object> builder) {
+    return listing(
+        request,
+        base,
+        others,
+        instance -> false,
+        (state, catalog, listed) -> builder.apply(catalog));
   }
 
   /**
@@ -215,21 +232,22 @@ class ServiceController implements ServiceApi {
       ApiRequest request,
       ZPath path,
       List<ZPath> others,
-      Function<ServiceCatalog, Object> builder) {
+      Predicate<ServiceInstance> filter,
+      ListingBuilder builder) {
     ToLongFunction<State> estimatedBytes =
         state ->
             dataBytesBelow(state, path)
                 + others.stream().mapToLong(other -> dataBytesBelow(state, other)).sum();
-    return listing(
-        request, path, others, estimatedBytes, (state, catalog) -> builder.apply(catalog));
+    return listing(request, path, others, filter, estimatedBytes, builder);
   }
 
   private Response listing(
       ApiRequest request,
       ZPath path,
       List<ZPath> others,
+      Predicate<ServiceInstance> filter,
       ToLongFunction<State> estimatedBytes,
-      BiFunction<State, ServiceCatalog, Object> builder) {
+      ListingBuilder builder) {
     RequestTarget target = RequestTarget.of(request);
     HttpCaller caller = httpAuthenticator.authenticate(request);
     SecretMask mask = secretMasks.forListing(target, caller);
@@ -241,7 +259,11 @@ class ServiceController implements ServiceApi {
         estimatedBytes,
         state -> {
           var catalog = new ServiceCatalog(state, caller.identities(), mask);
-          return listingView(() -> builder.apply(state, catalog));
+          try (var memory = new ListingMemory(memoryBudget, caller.client())) {
+            return listingView(
+                builder.build(state, catalog, memory.reserving(filter)),
+                () -> builder.build(state, catalog, filter));
+          }
         });
   }
 
@@ -260,8 +282,7 @@ class ServiceController implements ServiceApi {
   /**
    * A large document is built again when it is sent, so that waiting responses do not retain it.
    */
-  private static ViewReader.View<?> listingView(Supplier<Object> builder) {
-    Object document = builder.get();
+  private static ViewReader.View<?> listingView(Object document, Supplier<Object> builder) {
     Bytes json = Bytes.wrap(Json.bytes(document));
     String etag = new EtagHash().add(json).toString();
     return LargeResponseLimiter.isLarge(json.size())

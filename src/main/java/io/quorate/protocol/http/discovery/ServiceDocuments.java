@@ -7,9 +7,13 @@ import io.quorate.server.discovery.ServiceInstance;
 import io.quorate.state.tree.ZPath;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
@@ -22,14 +26,15 @@ final class ServiceDocuments {
 
   static ServiceSchemas.Service service(
       ServiceCatalog catalog, ZPath service, Predicate<ServiceInstance> filter) {
-    List<ZPath> children = catalog.children(service);
-    List<ServiceInstance> instances = catalog.instances(children).toList();
+    var instances = new ArrayList<ServiceSchemas.Instance>();
+    int unreadable = 0;
+    for (ZPath child : catalog.children(service)) {
+      Optional<ServiceInstance> instance = catalog.instance(child);
+      unreadable += instance.isEmpty() ? 1 : 0;
+      instance.filter(filter).map(ServiceSchemas.Instance::of).ifPresent(instances::add);
+    }
     return new ServiceSchemas.Service(
-        service.name(),
-        service.toString(),
-        instances.stream().filter(filter).map(ServiceSchemas.Instance::of).toList(),
-        children.size() - instances.size(),
-        /* removed= */ null);
+        service.name(), service.toString(), instances, unreadable, /* removed= */ null);
   }
 
   /** Lists each of the {@code changed} children as an instance or as removed. */
@@ -68,18 +73,27 @@ final class ServiceDocuments {
 
   static ServiceSchemas.HealthOfService health(
       ServiceCatalog catalog, ZPath service, Predicate<ServiceInstance> filter) {
-    List<InstanceHealth> instances = catalog.health(service);
+    var instances = new ArrayList<InstanceHealth>();
+    int unreadable =
+        forEachHealth(
+            catalog,
+            service,
+            health -> {
+              if (filter.test(health.instance())) {
+                instances.add(health);
+              }
+            });
     return new ServiceSchemas.HealthOfService(
         service.name(),
         service.toString(),
         instances.stream()
-            .filter(health -> filter.test(health.instance()))
+            .sorted(Comparator.comparing(health -> health.instance().id()))
             .map(
                 health ->
                     instanceHealth(
                         health, catalog.isUnderMaintenance(service.child(health.instance().id()))))
             .toList(),
-        unreadable(catalog, service, instances));
+        unreadable);
   }
 
   private static ServiceSchemas.HealthOfInstance instanceHealth(
@@ -101,10 +115,9 @@ final class ServiceDocuments {
   static ServiceSchemas.HealthList healthSummaries(ServiceCatalog catalog, ZPath base) {
     var summaries = new ArrayList<ServiceSchemas.HealthSummary>();
     for (ZPath service : catalog.servicesWithHealth(base)) {
-      List<InstanceHealth> instances = catalog.health(service);
-      List<Status> statuses = instances.stream().map(InstanceHealth::status).toList();
-      int unreadable = unreadable(catalog, service, instances);
-      if (!instances.isEmpty() || unreadable > 0) {
+      var statuses = new ArrayList<Status>();
+      int unreadable = forEachHealth(catalog, service, health -> statuses.add(health.status()));
+      if (!statuses.isEmpty() || unreadable > 0) {
         summaries.add(
             new ServiceSchemas.HealthSummary(
                 service.name(),
@@ -117,13 +130,20 @@ final class ServiceDocuments {
     return new ServiceSchemas.HealthList(base.toString(), summaries);
   }
 
-  private static int unreadable(
-      ServiceCatalog catalog, ZPath service, List<InstanceHealth> instances) {
-    return catalog.children(service).size()
-        - (int)
-            instances.stream()
-                .filter(health -> health.output() == null && !health.isAbsent())
-                .count();
+  /** Decodes one instance at a time. Returns the number of children that are unreadable. */
+  private static int forEachHealth(
+      ServiceCatalog catalog, ZPath service, Consumer<InstanceHealth> action) {
+    var registered = new LongAdder();
+    catalog
+        .health(service)
+        .forEach(
+            health -> {
+              if (health.output() == null && !health.isAbsent()) {
+                registered.increment();
+              }
+              action.accept(health);
+            });
+    return catalog.children(service).size() - registered.intValue();
   }
 
   static List<ServiceSchemas.PrometheusTarget> targets(
