@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import itertools
 import os
 import signal
 import socket
@@ -138,6 +139,19 @@ class BlockingTest(unittest.TestCase):
                 served = self.threads.submit(serve)
                 self.assertRaises(kind, self.client.set, "/a", "x")
                 self.assertEqual(served.result(), b"")
+
+    def test_timeout_error_of_a_signal_handler_ends_a_call_that_is_waking_the_io_thread(self) -> None:
+        interrupt = self.on_signal(mock.Mock(side_effect=itertools.chain([TimeoutError], itertools.repeat(None))))
+        send = socket.socket.send
+
+        def interrupted_send(connection: socket.socket, data: bytes, flags: int = 0) -> int:
+            sent = send(connection, data, flags)
+            if threading.current_thread() is threading.main_thread():
+                interrupt()
+            return sent
+
+        with mock.patch.object(socket.socket, "send", interrupted_send):
+            self.assertRaises(TimeoutError, self.client.set, "/a", "x", timeout=1)
 
     def test_signal_handler_may_close_the_client(self) -> None:
         interrupt = self.on_signal(self.client.close)

@@ -31,6 +31,7 @@ from collections.abc import Awaitable, Coroutine, Iterable, Iterator
 from typing import Any, Callable, Generic, Optional, Protocol, TypeVar
 
 from . import _clock, _greenlets
+from ._loop_queue import LoopQueue
 
 T = TypeVar("T")
 
@@ -223,13 +224,17 @@ def _wake(alarm: asyncio.Future[None]) -> None:
 
 def call_in(loop: asyncio.AbstractEventLoop, callback: Callable[[], object]) -> None:
     """Schedules ``callback`` from any thread, unless ``loop`` is closed."""
+    background = _backgrounds.get(os.getpid())
+    if background is not None and loop is background.loop:
+        background.queue.submit(callback, _loop_context())
+        return
     with contextlib.suppress(RuntimeError):
         loop.call_soon_threadsafe(callback, context=_loop_context())
 
 
 def call_in_background(callback: Callable[[], object]) -> None:
     """Schedules ``callback`` in the background loop, from any thread and without the caller's fencing tokens."""
-    _background().loop.call_soon_threadsafe(callback, context=contextvars.Context())
+    _background().queue.submit(callback, contextvars.Context())
 
 
 def call_later(seconds: float, callback: Callable[[], object]) -> None:
@@ -255,6 +260,7 @@ class _Background:
         selector = getattr(selectors, "PollSelector", selectors.SelectSelector)()
         self.selector = _greenlets.HidingSelector(selector) if "greenlet" in sys.modules else selector
         self.loop = asyncio.SelectorEventLoop(self.selector)
+        self.queue = LoopQueue(self.loop)
         self.tasks: set[asyncio.Task[Any]] = set()  # asyncio keeps only weak references
         self.has_thread = False
         self.thread_id: Optional[int] = None  # of the thread that runs the loop
@@ -275,6 +281,7 @@ def _background() -> _Background:
         new = _Background()
         if _backgrounds.setdefault(process, new) is not new:
             new.loop.close()
+            new.queue.close()
     background = _backgrounds[process]
     if not background.has_thread:  # Each caller starts one, because an earlier caller may have been interrupted.
         contextvars.Context().run(threading.Thread(target=background.serve, name="quorate-io", daemon=True).start)
