@@ -3,17 +3,17 @@ package io.quorate.protocol.http.discovery;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.server.discovery.ServiceInstance;
-import io.quorate.server.overload.ClientMemory;
 import io.quorate.server.overload.ClientMemoryBudget;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /**
- * Reserves client memory for the instances of one listing while it is built, because their number
- * has no other limit. A listing may exceed the fair share of its client, since it holds the memory
- * only while it computes. Not thread-safe.
+ * Keeps the listings that are being built within the free client memory, because the number of
+ * instances has no other limit. They are not charged to their clients: a charge of that size would
+ * get small requests rejected. Thread-safe.
  */
-final class ListingMemory implements AutoCloseable {
+final class ListingMemory {
   /** A smaller listing reserves nothing. */
   private static final long STEP_BYTES = 256 << 10;
 
@@ -23,57 +23,84 @@ final class ListingMemory implements AutoCloseable {
   /** The objects of a metadata entry, with the prefix of its Prometheus label. */
   private static final int ENTRY_BYTES = 250;
 
-  /** Text is held as a string, in the chunks of the JSON, and in the JSON. */
-  private static final int TEXT_COPIES = 3;
+  /** Jackson collects the JSON in chunks, and then copies them to one array. */
+  private static final int JSON_COPIES = 2;
 
   private final ClientMemoryBudget budget;
-  private final ClientMemoryBudget.Account account;
-  private long unchargedBytes;
+  private final AtomicLong totalBytes = new AtomicLong();
 
-  ListingMemory(ClientMemoryBudget budget, String client) {
+  ListingMemory(ClientMemoryBudget budget) {
     this.budget = budget;
-    this.account = budget.open(client, ClientMemory.Kind.RESPONSES);
   }
 
-  /** Returns a filter that also reserves memory for each instance that it accepts. */
-  Predicate<ServiceInstance> reserving(Predicate<ServiceInstance> filter) {
-    return instance -> {
-      boolean isListed = filter.test(instance);
-      if (isListed) {
-        reserve(estimateBytes(instance));
+  Reservation newReservation() {
+    return new Reservation();
+  }
+
+  /** The memory of one listing. Not thread-safe. */
+  final class Reservation implements AutoCloseable {
+    private long neededBytes;
+    private long reservedBytes;
+
+    private Reservation() {}
+
+    /** Returns a filter that also reserves memory for each instance that it accepts. */
+    Predicate<ServiceInstance> reserving(Predicate<ServiceInstance> filter) {
+      return instance -> {
+        boolean isListed = filter.test(instance);
+        if (isListed) {
+          reserve(estimateBytes(instance));
+        }
+        return isListed;
+      };
+    }
+
+    private void reserve(long bytes) {
+      neededBytes += bytes;
+      if (neededBytes - reservedBytes < STEP_BYTES) {
+        return;
       }
-      return isListed;
-    };
+      long total = totalBytes.addAndGet(neededBytes - reservedBytes);
+      reservedBytes = neededBytes;
+      long limitBytes = budget.memory().limitBytes();
+      if (reservedBytes > limitBytes) {
+        throw Problem.tooLarge(
+            "the instances exceed this member's client memory; list fewer with"
+                + " metadata=KEY=VALUE, or raise -Xmx");
+      }
+      if (total + budget.usedBytes() > limitBytes) {
+        throw Problems.throttled("too many large responses are in progress");
+      }
+    }
+
+    @Override
+    public void close() {
+      totalBytes.addAndGet(-reservedBytes);
+      reservedBytes = 0;
+    }
   }
 
   private static long estimateBytes(ServiceInstance instance) {
-    long chars = instance.id().length();
+    long bytes = INSTANCE_BYTES + textBytes(instance.id());
     for (Map.Entry<String, String> entry : instance.metadata().entrySet()) {
-      chars += entry.getKey().length() + entry.getValue().length();
+      bytes += ENTRY_BYTES + textBytes(entry.getKey()) + textBytes(entry.getValue());
     }
-    return INSTANCE_BYTES + (long) ENTRY_BYTES * instance.metadata().size() + TEXT_COPIES * chars;
+    return bytes;
   }
 
-  private void reserve(long bytes) {
-    unchargedBytes += bytes;
-    if (unchargedBytes < STEP_BYTES) {
-      return;
+  private static long textBytes(String text) {
+    long jsonBytes = 0;
+    for (int i = 0; i < text.length(); i++) {
+      jsonBytes += maxJsonBytes(text.charAt(i));
     }
-    long limitBytes = budget.memory().limitBytes();
-    if (account.bytes() + unchargedBytes > limitBytes) {
-      throw Problem.tooLarge(
-          "the instances exceed this member's client memory; list fewer with metadata=KEY=VALUE,"
-              + " or raise -Xmx");
-    }
-    if (budget.usedBytes() + unchargedBytes > limitBytes) {
-      throw Problems.throttled("too many large responses are in progress");
-    }
-    account.charge(unchargedBytes);
-    unchargedBytes = 0;
+    return (long) Character.BYTES * text.length() + JSON_COPIES * jsonBytes;
   }
 
-  @Override
-  public void close() {
-    account.close();
+  /** Returns the size of a character as an escape sequence or in UTF-8. */
+  private static int maxJsonBytes(char c) {
+    if (c < ' ' || Character.isSurrogate(c)) {
+      return 6;
+    }
+    return c > '~' || c == '"' || c == '\\' ? 3 : 1;
   }
 }

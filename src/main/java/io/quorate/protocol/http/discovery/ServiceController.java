@@ -47,7 +47,7 @@ class ServiceController implements ServiceApi {
   private final Registrations registrations;
   private final ServiceWrites writes;
   private final Coordinator coordinator;
-  private final ClientMemoryBudget memoryBudget;
+  private final ListingMemory listingMemory;
   private final ZPath base;
 
   ServiceController(
@@ -65,7 +65,7 @@ class ServiceController implements ServiceApi {
     this.registrations = registrations;
     this.writes = writes;
     this.coordinator = coordinator;
-    this.memoryBudget = memoryBudget;
+    this.listingMemory = new ListingMemory(memoryBudget);
     this.base = ZPath.of(configuration.services().path());
   }
 
@@ -259,7 +259,7 @@ class ServiceController implements ServiceApi {
         estimatedBytes,
         state -> {
           var catalog = new ServiceCatalog(state, caller.identities(), mask);
-          try (var memory = new ListingMemory(memoryBudget, caller.client())) {
+          try (ListingMemory.Reservation memory = listingMemory.newReservation()) {
             return listingView(
                 builder.build(state, catalog, memory.reserving(filter)),
                 () -> builder.build(state, catalog, filter));
