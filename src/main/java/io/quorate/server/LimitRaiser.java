@@ -4,6 +4,7 @@ import io.quorate.config.SharedConfiguration;
 import io.quorate.config.SharedConfiguration.Key;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
@@ -21,8 +22,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The new value is stored only after the cluster has it, so a crash in between delays the raise
  * until the next start. Like {@code PATCH /cluster/settings}, the raise is a linearizable read and
- * a {@link Command.Configure}. It waits for {@link ClusterSettings#REVISION_CHECK_LEVEL}, below
- * which it could undo a concurrent change.
+ * a {@link Command.Configure}. It waits for {@link FormatLevel#SETTINGS_REVISIONS}, below which it
+ * could undo a concurrent change.
  *
  * <p>Confined to the tick thread, except for the stages of its one attempt in flight.
  */
@@ -80,7 +81,7 @@ public final class LimitRaiser {
   }
 
   private static boolean checksRevisions(State state) {
-    return state.level() >= ClusterSettings.REVISION_CHECK_LEVEL;
+    return state.level() >= FormatLevel.SETTINGS_REVISIONS;
   }
 
   /** Starts an attempt. One that fails, or loses to a concurrent change, leaves this task due. */

@@ -48,9 +48,6 @@ public record ClusterSettings(
   /** Marks settings that take effect only if the cluster has none yet. */
   public static final int BOOTSTRAP_REVISION = -1;
 
-  /** The format level from which apply rejects settings derived from an outdated revision. */
-  public static final int REVISION_CHECK_LEVEL = 12;
-
   public static final ClusterSettings DEFAULT =
       new ClusterSettings(
           1024 * 1024,

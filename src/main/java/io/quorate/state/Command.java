@@ -650,7 +650,7 @@ public sealed interface Command {
         case Meet meet -> GROWING;
         case AddItem add -> GROWING;
         case SetQueue set -> GROWING;
-        case Requeue requeue -> new Requirements(ReadyItems.REQUEUE_LEVEL, true);
+        case Requeue requeue -> new Requirements(FormatLevel.REQUEUE, true);
         // These only move existing items. Consumers must keep running, since completing items frees
         // capacity.
         case TakeItems take -> NON_GROWING;
@@ -668,7 +668,7 @@ public sealed interface Command {
         case RemovePolicy remove -> NON_GROWING;
         case SetRules set ->
             RuleSet.teamOf(set.rules()).isPresent()
-                ? new Requirements(Rule.TEAM_LEVEL, true)
+                ? new Requirements(FormatLevel.TEAMS, true)
                 : GROWING;
         case RemoveRules remove -> NON_GROWING;
         case Promote promote -> NON_GROWING;
@@ -697,14 +697,14 @@ public sealed interface Command {
     }
 
     private static Requirements ofCreation(Parents parents) {
-      return parents == Parents.OPEN ? new Requirements(InheritedAcl.LEVEL, true) : GROWING;
+      return parents == Parents.OPEN ? new Requirements(FormatLevel.INHERITED_ACLS, true) : GROWING;
     }
 
     private static Requirements ofGuards(List<Condition> conditions) {
       boolean checksPolicy =
           conditions.stream()
               .anyMatch(guard -> guard.precondition() instanceof Precondition.CheckedPolicy);
-      return checksPolicy ? new Requirements(Precondition.CheckedPolicy.LEVEL, false) : NON_GROWING;
+      return checksPolicy ? new Requirements(FormatLevel.CHECKED_POLICIES, false) : NON_GROWING;
     }
 
     private static Requirements ofAll(List<Op> ops) {

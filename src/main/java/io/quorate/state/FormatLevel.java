@@ -15,8 +15,7 @@ import io.quorate.state.tree.DigestFunction;
  * <p>To add a command, assign it a number in {@code CommandCodec} and a level in {@link
  * Command.Requirements}. To change how {@code apply} handles an existing command, gate the change
  * on the level. A level accepts additions until it is released; further changes need the next
- * number. A constant may also stand beside the rule that it gates, as {@link
- * WaitQueue#FOREIGN_READERS} does.
+ * number. Every level that gates a command or a rule is a constant of this class.
  */
 public final class FormatLevel {
   /** The initial format level. */
@@ -158,11 +157,63 @@ public final class FormatLevel {
   /** The capacity of the idempotency cache can be lowered without losing grants. */
   public static final int CONFIGURABLE_KEY_CAPACITY = 10;
 
+  /** Writers wait for kazoo's readers and Curator's downgrades. */
+  public static final int FOREIGN_READERS = 10;
+
+  /** Writes claim the containers of locks and counters. */
+  public static final int CLAIMED_CONTAINERS = 10;
+
+  /** A ZooKeeper client may create parents under a rule's {@code **}. */
+  public static final int ZOOKEEPER_PARENTS = 10;
+
+  /** A duplicate of a lock or group request changes no existing lock node. */
+  public static final int READ_ONLY_REPLAYS = 10;
+
   /** A client cannot create a znode whose path is too long for a URL. */
   public static final int PATH_LENGTH_LIMIT = 11;
 
   /** The idempotency cache limits each writer to a share of its free space. */
   public static final int FREE_SPACE_SHARES = 11;
+
+  /** A new queue gets the default ACL, and a dead-letter queue is no more open than its source. */
+  public static final int PRIVATE_QUEUES = 11;
+
+  /** Settings that were derived from an outdated revision are rejected. */
+  public static final int SETTINGS_REVISIONS = 12;
+
+  /**
+   * A znode without an ACL, and its missing parents, get the {@link InheritedAcl}. Adds {@link
+   * Command.Parents#OPEN}.
+   */
+  public static final int INHERITED_ACLS = 12;
+
+  /** Adds {@link Precondition.CheckedPolicy}. */
+  public static final int CHECKED_POLICIES = 12;
+
+  /** Adds {@link Command.Requeue}. */
+  public static final int REQUEUE = 12;
+
+  /** Adds {@link RecipeZnodes#COUNTER_MARKER}. */
+  public static final int MARKED_COUNTERS = 12;
+
+  /** A purge also erases the data of a group member without an ID. */
+  public static final int PURGED_MEMBER_DATA = 12;
+
+  /**
+   * A keyed request can follow the opening of its session in one log entry. If an earlier attempt
+   * has opened that session under another ID, the request is rejected with {@link
+   * ErrorCode#SESSIONEXPIRED}, which no longer consumes a barrier's key.
+   */
+  public static final int PIPELINED_OPENS = 12;
+
+  /** Queueing or a final rejection consumes the sequenced key of a lock or group request. */
+  public static final int CONSUMED_WHEN_QUEUED = 12;
+
+  /** Temporary data may exceed a rule's quota by a reserve. */
+  public static final int QUOTA_RESERVE = 12;
+
+  /** Rules may name a team. */
+  public static final int TEAMS = 12;
 
   private FormatLevel() {}
 

@@ -10,12 +10,6 @@ import java.util.List;
  * an open znode in a private folder would be public.
  */
 public final class InheritedAcl {
-  /**
-   * The format level from which apply gives this ACL to an {@link Acl#UNSPECIFIED} znode and to
-   * missing parents. It adds {@link Command.Parents#OPEN}.
-   */
-  public static final int LEVEL = 12;
-
   private InheritedAcl() {}
 
   /**

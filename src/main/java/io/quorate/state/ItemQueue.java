@@ -36,12 +36,6 @@ public final class ItemQueue {
   public static final String DELAYED = "delayed";
   public static final List<String> ITEM_FOLDERS = List.of(READY, TAKEN, DELAYED);
 
-  /**
-   * The format level from which a new queue gets the default ACL, and a dead-letter queue is no
-   * more open than its source.
-   */
-  public static final int PRIVATE_QUEUES = 11;
-
   /** Maximum number of other znodes to skip when looking for items. */
   public static final int MAX_SKIPPED_ZNODES = 100;
 

@@ -33,7 +33,7 @@ public record LockNode(
 
   /**
    * A part of a wait queue's index. The index is the same at all format levels, but a level below
-   * {@link WaitQueue#FOREIGN_READERS} reads only {@link #COMMON}.
+   * {@link FormatLevel#FOREIGN_READERS} reads only {@link #COMMON}.
    */
   public enum Section {
     COMMON,
@@ -167,7 +167,7 @@ public record LockNode(
       }
       sequence = sequence * 10 + c - '0';
     }
-    if (level >= WaitQueue.FOREIGN_READERS && endsWith(name, end, KAZOO_READER_MARKER)) {
+    if (level >= FormatLevel.FOREIGN_READERS && endsWith(name, end, KAZOO_READER_MARKER)) {
       return new LockNode(
           path.parent(), Section.KAZOO_READERS, Mode.READ, fencingToken, sequence, name);
     }

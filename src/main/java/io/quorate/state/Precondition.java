@@ -54,8 +54,6 @@ public sealed interface Precondition {
    * @param grants {@link Acl#NONE} if there was no policy
    */
   record CheckedPolicy(Acl grants) implements Precondition {
-    public static final int LEVEL = 12;
-
     public static CheckedPolicy of(Policies policies, ZPath path) {
       Policies.Policy policy = policies.at(path);
       return new CheckedPolicy(policy == null ? Acl.NONE : policy.grants());

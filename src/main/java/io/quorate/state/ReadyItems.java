@@ -8,9 +8,6 @@ import java.util.List;
 
 /** Selects the items of an {@link ItemQueue} that a {@link Command.Requeue} moves. */
 public final class ReadyItems {
-  /** The format level that adds {@link Command.Requeue}. */
-  public static final int REQUEUE_LEVEL = 12;
-
   private static final int MAX_BATCH_ITEMS = 1_000;
 
   /** Of data and paths. It keeps a batch within the work budget of a command. */

@@ -33,17 +33,8 @@ public final class RecipeZnodes {
    */
   public static final String COUNTER_MARKER = "application/octet-stream;quorate=counter";
 
-  /** The format level that adds {@link #COUNTER_MARKER}. */
-  public static final int MARKED_COUNTERS = 12;
-
   /** Starts the content type in which a group member has its data. */
   public static final String MEMBER_TYPE = "application/vnd.quorate.member;data=";
-
-  /** The format level from which a purge also erases the data of a group member without an ID. */
-  public static final int PURGED_MEMBER_DATA = 12;
-
-  /** The format level from which writes claim the containers of locks and counters. */
-  public static final int CLAIMED_CONTAINERS = 10;
 
   /** The length of the longest 64-bit integer in decimal, with its sign. */
   private static final int MAX_COUNTER_CHARS = 20;
@@ -85,7 +76,7 @@ public final class RecipeZnodes {
    * Like {@link #valueType(Znode)}, for apply, which knows only the markers of its {@code level}.
    */
   public static Optional<String> valueType(Znode node, int level) {
-    return level >= MARKED_COUNTERS
+    return level >= FormatLevel.MARKED_COUNTERS
         ? valueType(node)
         : node.contentType().filter(type -> level < FormatLevel.RECIPE_ZNODES || !isMarker(type));
   }
@@ -94,7 +85,7 @@ public final class RecipeZnodes {
   public static boolean isCounter(Znode node) {
     return COUNTER_MARKER.equals(node.contentType().orElse(null))
         && node.dataLength() > 0
-        && counterValue(node, MARKED_COUNTERS) != null;
+        && counterValue(node, FormatLevel.MARKED_COUNTERS) != null;
   }
 
   /** Whether a recipe created this container, and no client has stored anything in it. */
@@ -244,7 +235,7 @@ public final class RecipeZnodes {
   public static boolean hasPurgeableValue(Znode version, int level) {
     String type = version.contentType().orElse("");
     boolean hasMemberData = type.startsWith(MEMBER_TYPE) && !type.equals(MEMBER_TYPE);
-    return version.dataLength() > 0 || (hasMemberData && level >= PURGED_MEMBER_DATA);
+    return version.dataLength() > 0 || (hasMemberData && level >= FormatLevel.PURGED_MEMBER_DATA);
   }
 
   /**

@@ -13,13 +13,6 @@ public final class SeededSessions {
   /** The low 45 bits of a session ID are unique; the ID of the issuing member is above them. */
   public static final int MEMBER_SHIFT = 45;
 
-  /**
-   * The format level from which a keyed request can follow the opening of its session in one log
-   * entry. If an earlier attempt has opened that session under another ID, the request is rejected
-   * with {@link ErrorCode#SESSIONEXPIRED}, which from this level does not consume a barrier's key.
-   */
-  public static final int PIPELINED_OPENS = 12;
-
   /** Replaces the member ID, which is at most 254. */
   private static final long SEEDED_MEMBER_ID = 255;
 

@@ -94,7 +94,7 @@ public record Submission(
   /** The member's {@code quorate.default-acl}, as far as it applies to an author. */
   public enum DefaultAcl {
     OPEN,
-    /** May be appended to the log only from {@link RecipeZnodes#CLAIMED_CONTAINERS}. */
+    /** May be appended to the log only from {@link FormatLevel#CLAIMED_CONTAINERS}. */
     CREATOR
   }
 

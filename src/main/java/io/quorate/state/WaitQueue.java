@@ -23,9 +23,6 @@ import org.jspecify.annotations.Nullable;
  * Curator's downgrade reuses that of its write node.
  */
 public final class WaitQueue {
-  /** The format level from which writers wait for kazoo's readers and Curator's downgrades. */
-  public static final int FOREIGN_READERS = 10;
-
   /**
    * Maximum number of modes examined per queue: those of one family, plus a few incompatible ones.
    */
@@ -90,7 +87,7 @@ public final class WaitQueue {
     this.index = index;
     this.path = path;
     this.lockZnode = lockZnode;
-    this.honorsForeignReaders = level >= FOREIGN_READERS;
+    this.honorsForeignReaders = level >= FormatLevel.FOREIGN_READERS;
   }
 
   public static WaitQueue of(State state, ZPath path) {
@@ -135,7 +132,8 @@ public final class WaitQueue {
         break;
       }
       ZPath lockPath = cursor.key().lockPath();
-      boolean isLock = cursor.key().section() == Section.COMMON || state.level() >= FOREIGN_READERS;
+      boolean isLock =
+          cursor.key().section() == Section.COMMON || state.level() >= FormatLevel.FOREIGN_READERS;
       if (isLock && filter.test(lockPath)) {
         lockPaths.add(lockPath);
       }

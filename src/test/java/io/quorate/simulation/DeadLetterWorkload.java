@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
-import io.quorate.state.ReadyItems;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
@@ -84,7 +84,7 @@ final class DeadLetterWorkload implements Workload {
           case 2 -> new Command.SetAcl(DEAD, Acl.OPEN, Precondition.NONE);
           case 3, 4, 5 -> new Command.AddItem(QUEUE, Bytes.utf8("job"), null, 0, 0);
           case 6 ->
-              level >= ReadyItems.REQUEUE_LEVEL
+              level >= FormatLevel.REQUEUE
                   ? new Command.Requeue(DEAD, QUEUE, List.copyOf(deadLetters.keySet()), zxid)
                   : new Command.TakeItems(QUEUE, 1, 100);
           default -> new Command.TakeItems(QUEUE, 1, 100);
@@ -153,7 +153,7 @@ final class DeadLetterWorkload implements Workload {
   }
 
   private boolean wouldUnmask() {
-    return level >= ItemQueue.PRIVATE_QUEUES
+    return level >= FormatLevel.PRIVATE_QUEUES
         && secrets.contains(QUEUE_RULES)
         && !secrets.contains(DEAD_RULES);
   }
@@ -161,12 +161,12 @@ final class DeadLetterWorkload implements Workload {
   private void onUsed(Author author) {
     if (queue == Access.ABSENT) {
       boolean isCreator = author.defaultAcl() == DefaultAcl.CREATOR;
-      queue = isCreator && level >= ItemQueue.PRIVATE_QUEUES ? Access.PRIVATE : Access.OPEN;
+      queue = isCreator && level >= FormatLevel.PRIVATE_QUEUES ? Access.PRIVATE : Access.OPEN;
     }
   }
 
   private void onDeadLetterQueueUsed() {
-    if (queue == Access.PRIVATE && level >= ItemQueue.PRIVATE_QUEUES) {
+    if (queue == Access.PRIVATE && level >= FormatLevel.PRIVATE_QUEUES) {
       dead = Access.PRIVATE;
     } else if (dead == Access.ABSENT) {
       dead = Access.OPEN;

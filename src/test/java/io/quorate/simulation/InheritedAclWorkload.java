@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
-import io.quorate.state.InheritedAcl;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
 import io.quorate.state.RecipeZnodes;
@@ -102,7 +102,7 @@ final class InheritedAclWorkload implements Workload {
       }
       case Command.Count count -> {
         create(COUNTER, true);
-        isCounterMarked = level >= RecipeZnodes.MARKED_COUNTERS;
+        isCounterMarked = level >= FormatLevel.MARKED_COUNTERS;
       }
       default -> throw new AssertionError("unexpected command " + command);
     }
@@ -112,7 +112,8 @@ final class InheritedAclWorkload implements Workload {
     if (!path.isRoot()) {
       create(path.parent(), true);
       boolean isFolderPrivate = isPrivateByPath.getOrDefault(path.parent(), false);
-      isPrivateByPath.putIfAbsent(path, inherits && isFolderPrivate && level >= InheritedAcl.LEVEL);
+      isPrivateByPath.putIfAbsent(
+          path, inherits && isFolderPrivate && level >= FormatLevel.INHERITED_ACLS);
     }
   }
 

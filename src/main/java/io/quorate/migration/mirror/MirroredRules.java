@@ -3,6 +3,7 @@ package io.quorate.migration.mirror;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.rules.RuleDocuments;
 import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.MirroredTree;
 import io.quorate.state.State;
 import io.quorate.state.kept.KeptVersions;
@@ -97,7 +98,7 @@ final class MirroredRules {
   /** A team waits until the standby is finalized, so that it does not hold up the other rules. */
   private static List<Command> replacement(RuleScope scope, List<Rule> wanted, State state) {
     List<Rule> rules =
-        state.level() >= Rule.TEAM_LEVEL
+        state.level() >= FormatLevel.TEAMS
             ? wanted
             : wanted.stream().map(rule -> rule.withTeam(null)).toList();
     RuleSet current = state.rules().at(scope);

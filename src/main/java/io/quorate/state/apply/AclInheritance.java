@@ -1,5 +1,6 @@
 package io.quorate.state.apply;
 
+import io.quorate.state.FormatLevel;
 import io.quorate.state.InheritedAcl;
 import io.quorate.state.RecipeZnodes;
 import io.quorate.state.tree.Acl;
@@ -31,7 +32,7 @@ final class AclInheritance {
 
   /** Whether the rule applies to the command. A mirror is exempt, as it copies the results. */
   boolean applies() {
-    return context.level() >= InheritedAcl.LEVEL && containers.areManaged();
+    return context.level() >= FormatLevel.INHERITED_ACLS && containers.areManaged();
   }
 
   /** Returns the resolved ACL of a new child of {@code parent}, which may be missing. */

@@ -25,7 +25,7 @@ final class ClusterApplier {
    */
   Outcome validate(Command.OfCluster command) {
     boolean isOutdated =
-        draft.level >= ClusterSettings.REVISION_CHECK_LEVEL
+        draft.level >= FormatLevel.SETTINGS_REVISIONS
             && command instanceof Command.Configure configure
             && configure.settings().revision() > 0
             && configure.settings().revision() < draft.settings.revision();

@@ -2,6 +2,7 @@ package io.quorate.state.apply;
 
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.Precondition;
@@ -67,9 +68,7 @@ final class CounterApplier {
             new Command.Put(
                 path,
                 Bytes.utf8(Long.toString(value)),
-                context.level() >= RecipeZnodes.MARKED_COUNTERS
-                    ? RecipeZnodes.COUNTER_MARKER
-                    : null,
+                context.level() >= FormatLevel.MARKED_COUNTERS ? RecipeZnodes.COUNTER_MARKER : null,
                 Precondition.NONE,
                 znodes.defaultAcl(),
                 Lifetime.PERSISTENT,

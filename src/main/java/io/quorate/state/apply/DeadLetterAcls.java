@@ -1,6 +1,6 @@
 package io.quorate.state.apply;
 
-import io.quorate.state.ItemQueue;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.Policies;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
@@ -28,7 +28,7 @@ final class DeadLetterAcls {
    * @return false, without a change, if the dead-letter queue is too open and cannot be narrowed
    */
   boolean tryNarrow(ZPath source, ZPath deadLetterQueue) {
-    if (context.level() < ItemQueue.PRIVATE_QUEUES) {
+    if (context.level() < FormatLevel.PRIVATE_QUEUES) {
       return true;
     }
     Znode node = context.existing(deadLetterQueue);

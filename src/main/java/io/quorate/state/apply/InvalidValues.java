@@ -1,6 +1,7 @@
 package io.quorate.state.apply;
 
 import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.Submission;
 import io.quorate.state.WrittenValue;
@@ -23,9 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class InvalidValues {
   static final InvalidValues NONE = new InvalidValues(List.of());
-
-  /** The format level from which a ZooKeeper client may create parents under a {@code **}. */
-  private static final int ZOOKEEPER_PARENTS = 10;
 
   private final List<WrittenValue> values;
 
@@ -72,7 +70,7 @@ final class InvalidValues {
     WrittenValue value = values.get(index);
     // ZooKeeper's protocol has no parents=true, so its clients create each parent like a value.
     boolean isParent =
-        context.level() >= ZOOKEEPER_PARENTS
+        context.level() >= FormatLevel.ZOOKEEPER_PARENTS
             && context.author().isZooKeeperClient()
             && value.mayCreateParent();
     return isParent || value.isFolder(before) ? null : Rejected.invalidValue(op.path(), index);

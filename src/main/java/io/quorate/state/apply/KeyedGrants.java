@@ -25,12 +25,6 @@ import java.util.Optional;
  * new session that no client closes.
  */
 final class KeyedGrants {
-  /** The format level from which a duplicate changes no existing lock node. */
-  private static final int READ_ONLY_REPLAYS = FormatLevel.SEQUENCED_KEYS;
-
-  /** The format level from which queueing or a final rejection consumes a sequenced key. */
-  static final int CONSUMED_WHEN_QUEUED = 12;
-
   private KeyedGrants() {}
 
   static boolean isEntry(Command command) {
@@ -49,7 +43,7 @@ final class KeyedGrants {
         result.result().outcome().isRejection() ? null : lockNode(draft, submission).orElse(null);
     IdempotencyCache cache = draft.idempotencyCache;
     int maxCount = IdempotencyCache.maxGrants(draft.settings, draft.level);
-    boolean isConsumedWhenQueued = isSequenced && draft.level >= CONSUMED_WHEN_QUEUED;
+    boolean isConsumedWhenQueued = isSequenced && draft.level >= FormatLevel.CONSUMED_WHEN_QUEUED;
     if (isConsumedWhenQueued
         && result.result().outcome() instanceof Outcome.Rejected rejected
         && isFinal(rejected.code(), submission.command())) {
@@ -60,7 +54,7 @@ final class KeyedGrants {
     }
     if (isConsumedWhenQueued || isGranted(draft, submission, node)) {
       draft.idempotencyCache = cache.withGrant(key, node.fencingToken(), maxCount, draft.timeMs);
-    } else if (draft.level >= READ_ONLY_REPLAYS && !wasQueued && hasData(submission)) {
+    } else if (draft.level >= FormatLevel.READ_ONLY_REPLAYS && !wasQueued && hasData(submission)) {
       draft.idempotencyCache = cache.withWaiter(key, maxCount, draft.timeMs);
     }
     return result;
@@ -84,7 +78,7 @@ final class KeyedGrants {
       StateDraft draft, Submission submission, Submission.IdempotencyKey key, long fencingToken) {
     boolean isHeld =
         lockNode(draft, submission).filter(node -> node.fencingToken() == fencingToken).isPresent();
-    if (isHeld && draft.level < READ_ONLY_REPLAYS) {
+    if (isHeld && draft.level < FormatLevel.READ_ONLY_REPLAYS) {
       return CommandDispatcher.dispatch(draft, submission);
     }
     if (isHeld) {

@@ -10,7 +10,6 @@ import io.quorate.state.IdempotencyCache;
 import io.quorate.state.KeyPermissions;
 import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
-import io.quorate.state.SeededSessions;
 import io.quorate.state.SequencedKey;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.IdempotencyKey;
@@ -172,7 +171,7 @@ final class KeyedWrites {
 
   /** Whether the request may still continue in the session that an earlier attempt has opened. */
   private static boolean awaitsSession(Outcome outcome, int level) {
-    return level >= SeededSessions.PIPELINED_OPENS
+    return level >= FormatLevel.PIPELINED_OPENS
         && outcome instanceof Rejected rejected
         && rejected.code() == ErrorCode.SESSIONEXPIRED;
   }

@@ -5,7 +5,6 @@ import io.quorate.state.ErrorCode;
 import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.Precondition;
-import io.quorate.state.RecipeZnodes;
 import io.quorate.state.WaitQueue;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
@@ -90,7 +89,7 @@ final class PreconditionChecker {
         || condition.precondition() instanceof Precondition.CheckedPolicy
         || context.isAllowed(Acl.READ, condition.path(), node)
         || (condition.precondition() instanceof Precondition.Holding
-            && context.level() >= RecipeZnodes.CLAIMED_CONTAINERS
+            && context.level() >= FormatLevel.CLAIMED_CONTAINERS
             && context.isAllowed(Acl.CREATE, condition.path(), node));
   }
 

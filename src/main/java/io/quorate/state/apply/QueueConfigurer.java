@@ -49,7 +49,7 @@ final class QueueConfigurer {
    * the next producer would otherwise choose the ACL.
    */
   @Nullable Rejected create(ZPath queue) {
-    Acl acl = context.level() >= ItemQueue.PRIVATE_QUEUES ? znodes.defaultAcl() : Acl.OPEN;
+    Acl acl = context.level() >= FormatLevel.PRIVATE_QUEUES ? znodes.defaultAcl() : Acl.OPEN;
     if (acl.isUnspecified()) {
       return createInheriting(queue);
     }
@@ -143,7 +143,7 @@ final class QueueConfigurer {
   }
 
   private boolean wouldUnmask(ZPath queue, ZPath deadLetterQueue) {
-    return context.level() >= ItemQueue.PRIVATE_QUEUES
+    return context.level() >= FormatLevel.PRIVATE_QUEUES
         && masksItems(queue)
         && !masksItems(deadLetterQueue);
   }

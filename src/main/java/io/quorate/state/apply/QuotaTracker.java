@@ -1,6 +1,7 @@
 package io.quorate.state.apply;
 
 import io.quorate.state.ErrorCode;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.mvcc.KeyMap;
 import io.quorate.state.mvcc.KeyValue;
@@ -23,9 +24,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Only the net effect counts, so a move within a full scope succeeds. A command violates a quota
  * if it raises the count or the size, and leaves that above its limit.
  *
- * <p>From {@link Quota#RESERVE_LEVEL}, a failover must succeed at a full quota. Temporary data then
- * has a reserve above the limit, which no other data can use up, and empty containers have another.
- * Permanent data never grows beyond the limit, not even if it replaces either of them.
+ * <p>From {@link FormatLevel#QUOTA_RESERVE}, a failover must succeed at a full quota. Temporary
+ * data then has a reserve above the limit, which no other data can use up, and empty containers
+ * have another. Permanent data never grows beyond the limit, not even if it replaces either of
+ * them.
  */
 final class QuotaTracker {
   private final Rules rules;
@@ -44,7 +46,7 @@ final class QuotaTracker {
   QuotaTracker(StateDraft draft) {
     rules = draft.rules;
     base = draft.quotaUsage;
-    hasReserve = draft.level >= Quota.RESERVE_LEVEL;
+    hasReserve = draft.level >= FormatLevel.QUOTA_RESERVE;
     trackedKeys = draft.keys.keys();
   }
 

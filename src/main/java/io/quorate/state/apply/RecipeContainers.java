@@ -1,5 +1,6 @@
 package io.quorate.state.apply;
 
+import io.quorate.state.FormatLevel;
 import io.quorate.state.RecipeZnodes;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.rules.Usage;
@@ -36,7 +37,7 @@ final class RecipeContainers {
 
   /** Whether these rules apply to the command. A mirror is exempt, as it copies their results. */
   boolean areManaged() {
-    return context.level() >= RecipeZnodes.CLAIMED_CONTAINERS
+    return context.level() >= FormatLevel.CLAIMED_CONTAINERS
         && !context.author().equals(Author.CLUSTER);
   }
 

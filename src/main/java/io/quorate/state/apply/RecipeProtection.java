@@ -87,8 +87,7 @@ final class RecipeProtection {
     }
     boolean isRecipeState =
         content == Content.QUEUE_SETTINGS
-            || (content == Content.LAST_GRANT
-                && context.level() >= RecipeZnodes.CLAIMED_CONTAINERS);
+            || (content == Content.LAST_GRANT && context.level() >= FormatLevel.CLAIMED_CONTAINERS);
     if (isMarked && !isRecipeState) {
       after = after.withContentType(null);
     }

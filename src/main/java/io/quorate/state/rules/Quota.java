@@ -7,9 +7,6 @@ public record Quota(long maxCount, long maxBytes) {
   public static final long UNLIMITED = Long.MAX_VALUE;
   public static final Quota NONE = new Quota(UNLIMITED, UNLIMITED);
 
-  /** The format level from which temporary data may exceed a rule's quota by a reserve. */
-  public static final int RESERVE_LEVEL = 12;
-
   private static final long RESERVE_DIVISOR = 10;
   private static final long MIN_RESERVE_COUNT = 100;
   private static final long MIN_RESERVE_BYTES = 64 << 10;

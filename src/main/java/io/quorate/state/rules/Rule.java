@@ -25,9 +25,6 @@ public record Rule(
     Quota quota,
     long maxKeptBytes,
     @Nullable String team) {
-  /** The format level that adds {@link #team}. */
-  public static final int TEAM_LEVEL = 12;
-
   public static final int MAX_TEAM_CHARS = 63;
   public static final int MAX_SCHEMA_CHARS = 256 << 10;
   public static final int MAX_KEEP_VERSIONS = 1_000;

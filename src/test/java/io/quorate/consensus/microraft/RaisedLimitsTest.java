@@ -67,7 +67,7 @@ class RaisedLimitsTest extends SimulatedClusterTestBase
     simulation.runFor(SETTLE_MS);
     assertThat(settings()).isEqualTo(before);
 
-    submit(new Command.RaiseLevel(ClusterSettings.REVISION_CHECK_LEVEL));
+    submit(new Command.RaiseLevel(FormatLevel.SETTINGS_REVISIONS));
     simulation.runFor(2 * SETTLE_MS);
 
     assertThat(settings().maxDataBytes()).isEqualTo(2 * MB);

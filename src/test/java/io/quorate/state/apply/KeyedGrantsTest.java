@@ -8,7 +8,6 @@ import io.quorate.state.FormatLevel;
 import io.quorate.state.LockNode;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
-import io.quorate.state.SeededSessions;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.WaitQueue;
@@ -122,7 +121,7 @@ class KeyedGrantsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {KeyedGrants.CONSUMED_WHEN_QUEUED - 1, KeyedGrants.CONSUMED_WHEN_QUEUED})
+  @ValueSource(ints = {FormatLevel.CONSUMED_WHEN_QUEUED - 1, FormatLevel.CONSUMED_WHEN_QUEUED})
   void queueingConsumesASequencedKeyFromItsLevel(int level) {
     start(level);
     machine.applyAs(RIVAL, lock("rival"));
@@ -131,11 +130,11 @@ class KeyedGrantsTest {
 
     Outcome retried = machine.apply(keyed(SEQUENCED, lock("waiter")));
 
-    assertThat(retried.isRejection()).isEqualTo(level == KeyedGrants.CONSUMED_WHEN_QUEUED);
+    assertThat(retried.isRejection()).isEqualTo(level == FormatLevel.CONSUMED_WHEN_QUEUED);
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {SeededSessions.PIPELINED_OPENS - 1, SeededSessions.PIPELINED_OPENS})
+  @ValueSource(ints = {FormatLevel.PIPELINED_OPENS - 1, FormatLevel.PIPELINED_OPENS})
   void barrierKeepsItsKeyAfterAMissingSessionFromItsLevel(int level) {
     start(level);
     Submission request = keyed(PLAIN, new Command.Meet(PATH, 2));
@@ -144,17 +143,17 @@ class KeyedGrantsTest {
 
     Outcome repeated = machine.apply(request);
 
-    assertThat(repeated.isRejection()).isEqualTo(level < SeededSessions.PIPELINED_OPENS);
+    assertThat(repeated.isRejection()).isEqualTo(level < FormatLevel.PIPELINED_OPENS);
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {KeyedGrants.CONSUMED_WHEN_QUEUED - 1, KeyedGrants.CONSUMED_WHEN_QUEUED})
+  @ValueSource(ints = {FormatLevel.CONSUMED_WHEN_QUEUED - 1, FormatLevel.CONSUMED_WHEN_QUEUED})
   void rejectionConsumesASequencedKeyFromItsLevel(int level) {
     start(level);
     var attempt = new Command.Enter(PATH, LockNode.Mode.LOCK, null, null, Command.WaitMode.NONE);
 
     assertThat(duplicateAfterRelease(SEQUENCED, attempt).isRejection())
-        .isEqualTo(level == KeyedGrants.CONSUMED_WHEN_QUEUED);
+        .isEqualTo(level == FormatLevel.CONSUMED_WHEN_QUEUED);
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.LockNode;
 import io.quorate.state.Outcome;
@@ -53,7 +54,7 @@ class PrivateQueueTest {
 
   @BeforeEach
   void startBelowTheFormatLevel() {
-    machine.apply(new Command.RaiseLevel(ItemQueue.PRIVATE_QUEUES - 1));
+    machine.apply(new Command.RaiseLevel(FormatLevel.PRIVATE_QUEUES - 1));
   }
 
   @ParameterizedTest
@@ -242,7 +243,7 @@ class PrivateQueueTest {
   }
 
   private void finalizeUpgrade() {
-    machine.apply(new Command.RaiseLevel(ItemQueue.PRIVATE_QUEUES));
+    machine.apply(new Command.RaiseLevel(FormatLevel.PRIVATE_QUEUES));
   }
 
   private ZPath add(Author author, ZPath queue) {

@@ -1,5 +1,6 @@
 package io.quorate.state.apply;
 
+import io.quorate.state.FormatLevel;
 import io.quorate.state.rules.Quota;
 import io.quorate.state.rules.Usage;
 
@@ -9,7 +10,7 @@ public final class QuotaSpecification {
 
   /** Whether a write may change the usage from {@code from} to {@code to}. */
   public static boolean admits(Quota quota, Usage from, Usage to, int level) {
-    if (level < Quota.RESERVE_LEVEL) {
+    if (level < FormatLevel.QUOTA_RESERVE) {
       return to.count() <= Math.max(from.count(), quota.maxCount())
           && to.bytes() <= Math.max(from.bytes(), quota.maxBytes());
     }

@@ -6,6 +6,7 @@ import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.InheritedAcl;
 import io.quorate.state.ProtectiveAcl;
 import io.quorate.state.Submission;
@@ -63,7 +64,7 @@ public final class DefaultAcls {
    * Like {@link #parents}, for a service instance that is registered at the format {@code level}.
    */
   public Command.Parents parentsOfInstance(HttpCaller caller, int level) {
-    return level >= InheritedAcl.LEVEL && !usesCreatorAcl(caller)
+    return level >= FormatLevel.INHERITED_ACLS && !usesCreatorAcl(caller)
         ? Command.Parents.OPEN
         : parents(true, caller);
   }

@@ -28,6 +28,7 @@ import io.quorate.server.DryRun;
 import io.quorate.server.WriteResult;
 import io.quorate.server.access.AccessChange;
 import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.GrantChanges;
 import io.quorate.state.HiddenPaths;
 import io.quorate.state.KeyPermissions;
@@ -221,7 +222,7 @@ class PolicyController implements PolicyApi {
       throw Problems.noAuth("not allowed to administer " + path, options.caller())
           .atZxid(state.zxid());
     }
-    if (state.level() < CheckedPolicy.LEVEL) { // a dry run would not notice
+    if (state.level() < FormatLevel.CHECKED_POLICIES) { // a dry run would not notice
       throw new Problem(
           501,
           "UNIMPLEMENTED",

@@ -2,6 +2,7 @@ package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.InheritedAcl;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
@@ -18,8 +19,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves {@code inheritAcl} for one branch of a transaction below {@link InheritedAcl#LEVEL},
- * where apply would leave the new znodes open. Not thread-safe.
+ * Resolves {@code inheritAcl} for one branch of a transaction below {@link
+ * FormatLevel#INHERITED_ACLS}, where apply would leave the new znodes open. Not thread-safe.
  */
 final class InheritedAcls {
   /** The log entry repeats an ACL for each znode, so a short request could cause a huge entry. */

@@ -17,7 +17,7 @@ import io.quorate.protocol.http.znode.ZnodeSchemas.Operation;
 import io.quorate.protocol.http.znode.ZnodeSchemas.Transaction;
 import io.quorate.server.access.AccessChange.Origin;
 import io.quorate.state.Command;
-import io.quorate.state.InheritedAcl;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.Precondition;
 import io.quorate.state.Readers;
@@ -315,7 +315,7 @@ final class TransactionReader {
     Acl defaultAcl = defaultAcls.defaultFor(caller);
     if (op.inheritAcl()) {
       boolean isResolvedHere =
-          defaultAcl.isUnspecified() && state.get().level() < InheritedAcl.LEVEL;
+          defaultAcl.isUnspecified() && state.get().level() < FormatLevel.INHERITED_ACLS;
       return isResolvedHere ? inheritedAcls.ofChild(parent) : defaultAcl;
     }
     // An export omits an open ACL, so an imported znode without one was open.

@@ -7,7 +7,7 @@ import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.server.recipes.RecipeService;
-import io.quorate.state.SeededSessions;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import io.quorate.testing.InMemoryReplicator.ProposalOutcome;
@@ -42,7 +42,7 @@ class LocksHttpTest extends RecipeTestBase {
 
   private static WebServer startWithTwoEntriesPerKeyedLock() {
     WebServer older =
-        WebServer.start(TestServer.startAtLevel(SeededSessions.PIPELINED_OPENS - 1), beans -> {});
+        WebServer.start(TestServer.startAtLevel(FormatLevel.PIPELINED_OPENS - 1), beans -> {});
     older.member.pauseClock();
     return older;
   }

@@ -7,7 +7,7 @@ import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.protocol.http.exchange.RequestTarget;
-import io.quorate.state.InheritedAcl;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
 import io.quorate.testing.TestServer;
@@ -177,7 +177,7 @@ class InheritedAclHttpTest {
 
   @Test
   void onlyInheritAclProtectsBeforeTheFinalization() {
-    TestServer member = TestServer.startAtLevel(InheritedAcl.LEVEL - 1);
+    TestServer member = TestServer.startAtLevel(FormatLevel.INHERITED_ACLS - 1);
     try (WebServer old = WebServer.start(member, beans -> {})) {
       String folder = privateFolder(old);
       String create = "{'then':[{'create':'@/a/b','parents':true,'inheritAcl':true}]}";
