@@ -12,7 +12,7 @@
 
   <groupId>io.quorate</groupId>
   <artifactId>quorate</artifactId>
-  <version>0.12.0-SNAPSHOT</version>
+  <version>0.13.0-SNAPSHOT</version>
   <name>Quorate</name>
   <description>A Raft-based coordination service with a REST API and the ZooKeeper and etcd protocols.</description>
   <licenses>
@@ -35,7 +35,7 @@
     <testJvmTuning>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=512m</testJvmTuning>
     <campaigns>false</campaigns>
     <!-- The baseline of japicmp, the upgrade gate and the drill. tools/lib/build-release reads it. -->
-    <lastRelease>8ac48094</lastRelease>
+    <lastRelease>70d4f9f8a</lastRelease>
     <!-- One patch ahead of Spring Boot's choice, whose parent POM does not resolve. -->
     <protobuf-maven-plugin.version>5.1.14</protobuf-maven-plugin.version>
     <!-- Later releases use swagger-core 3.0.0, which omits "type: string", and writes the string 0x2a as a YAML number. -->

@@ -6,7 +6,7 @@
   <!-- Builds all of them together. None has it as a parent: each can be installed alone. -->
   <groupId>io.quorate</groupId>
   <artifactId>quorate-clients</artifactId>
-  <version>0.12.0-SNAPSHOT</version>
+  <version>0.13.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
   <modules>

@@ -8090,8 +8090,8 @@ paths:
                     - id: 1
                       role: leader
                       term: 3
-                      applied: 120
-                      committed: 120
+                      applied: 130
+                      committed: 130
                       lag: 0
                       addresses:
                         http: host1:8080
@@ -8108,9 +8108,9 @@ paths:
                         data: 2000
                         history: 1000
                         keptVersions: 0
-                      version: 0.12.0
-                      formatLevel: 12
-                    formatLevel: 12
+                      version: 0.13.0
+                      formatLevel: 13
+                    formatLevel: 13
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -8272,8 +8272,8 @@ paths:
                     - id: 1
                       role: leader
                       term: 3
-                      applied: 120
-                      committed: 120
+                      applied: 130
+                      committed: 130
                       lag: 0
                       addresses:
                         http: host1:8080
@@ -8290,9 +8290,9 @@ paths:
                         data: 2000
                         history: 1000
                         keptVersions: 0
-                      version: 0.12.0
-                      formatLevel: 12
-                    formatLevel: 12
+                      version: 0.13.0
+                      formatLevel: 13
+                    formatLevel: 13
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -8353,8 +8353,8 @@ paths:
                     - id: 1
                       role: leader
                       term: 3
-                      applied: 120
-                      committed: 120
+                      applied: 130
+                      committed: 130
                       lag: 0
                       addresses:
                         http: host1:8080
@@ -8371,9 +8371,9 @@ paths:
                         data: 2000
                         history: 1000
                         keptVersions: 0
-                      version: 0.12.0
-                      formatLevel: 12
-                    formatLevel: 12
+                      version: 0.13.0
+                      formatLevel: 13
+                    formatLevel: 13
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -8477,8 +8477,8 @@ paths:
                     - id: 1
                       role: leader
                       term: 3
-                      applied: 120
-                      committed: 120
+                      applied: 130
+                      committed: 130
                       lag: 0
                       addresses:
                         http: host1:8080
@@ -8495,9 +8495,9 @@ paths:
                         data: 2000
                         history: 1000
                         keptVersions: 0
-                      version: 0.12.0
-                      formatLevel: 12
-                    formatLevel: 12
+                      version: 0.13.0
+                      formatLevel: 13
+                    formatLevel: 13
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -8728,8 +8728,8 @@ paths:
                     - id: 1
                       role: leader
                       term: 3
-                      applied: 120
-                      committed: 120
+                      applied: 130
+                      committed: 130
                       lag: 0
                       addresses:
                         http: host1:8080
@@ -8746,9 +8746,9 @@ paths:
                         data: 2000
                         history: 1000
                         keptVersions: 0
-                      version: 0.12.0
-                      formatLevel: 12
-                    formatLevel: 12
+                      version: 0.13.0
+                      formatLevel: 13
+                    formatLevel: 13
         "400":
           $ref: "#/components/responses/BadRequest"
         "401":
@@ -12077,8 +12077,8 @@ components:
         inheritAcl:
           type: boolean
           description: "create: gives the znode the ACL of its folder, if that restricts\
-            \ reading, also with origin and before an upgrade to 0.12 is finalized.\
-            \ Otherwise that is the default. No effect if the default ACL is creator."
+            \ reading, also with origin. Otherwise that is the default. No effect\
+            \ if the default ACL is creator."
         origin:
           $ref: "#/components/schemas/ValueOrigin"
         recursive:

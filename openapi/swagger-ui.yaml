@@ -5497,8 +5497,8 @@ paths:
                     - id: 1
                       role: leader
                       term: 3
-                      applied: 120
-                      committed: 120
+                      applied: 130
+                      committed: 130
                       lag: 0
                       addresses:
                         http: host1:8080
@@ -5515,9 +5515,9 @@ paths:
                         data: 2000
                         history: 1000
                         keptVersions: 0
-                      version: 0.12.0
-                      formatLevel: 12
-                    formatLevel: 12
+                      version: 0.13.0
+                      formatLevel: 13
+                    formatLevel: 13
       x-position: 75
   /activity:
     get:
@@ -5621,8 +5621,8 @@ paths:
                     - id: 1
                       role: leader
                       term: 3
-                      applied: 120
-                      committed: 120
+                      applied: 130
+                      committed: 130
                       lag: 0
                       addresses:
                         http: host1:8080
@@ -5639,9 +5639,9 @@ paths:
                         data: 2000
                         history: 1000
                         keptVersions: 0
-                      version: 0.12.0
-                      formatLevel: 12
-                    formatLevel: 12
+                      version: 0.13.0
+                      formatLevel: 13
+                    formatLevel: 13
       x-position: 78
   /cluster/members:
     post:
@@ -5673,8 +5673,8 @@ paths:
                     - id: 1
                       role: leader
                       term: 3
-                      applied: 120
-                      committed: 120
+                      applied: 130
+                      committed: 130
                       lag: 0
                       addresses:
                         http: host1:8080
@@ -5691,9 +5691,9 @@ paths:
                         data: 2000
                         history: 1000
                         keptVersions: 0
-                      version: 0.12.0
-                      formatLevel: 12
-                    formatLevel: 12
+                      version: 0.13.0
+                      formatLevel: 13
+                    formatLevel: 13
       x-position: 79
       description: |-
         **Needs a new member.**
@@ -5735,8 +5735,8 @@ paths:
                     - id: 1
                       role: leader
                       term: 3
-                      applied: 120
-                      committed: 120
+                      applied: 130
+                      committed: 130
                       lag: 0
                       addresses:
                         http: host1:8080
@@ -5753,9 +5753,9 @@ paths:
                         data: 2000
                         history: 1000
                         keptVersions: 0
-                      version: 0.12.0
-                      formatLevel: 12
-                    formatLevel: 12
+                      version: 0.13.0
+                      formatLevel: 13
+                    formatLevel: 13
       x-position: 80
       description: |-
         **Needs a member that moves to another address.**
@@ -5918,8 +5918,8 @@ paths:
                     - id: 1
                       role: leader
                       term: 3
-                      applied: 120
-                      committed: 120
+                      applied: 130
+                      committed: 130
                       lag: 0
                       addresses:
                         http: host1:8080
@@ -5936,9 +5936,9 @@ paths:
                         data: 2000
                         history: 1000
                         keptVersions: 0
-                      version: 0.12.0
-                      formatLevel: 12
-                    formatLevel: 12
+                      version: 0.13.0
+                      formatLevel: 13
+                    formatLevel: 13
       x-position: 85
   /mirror:
     post:
@@ -8800,8 +8800,8 @@ components:
         inheritAcl:
           type: boolean
           description: "create: gives the znode the ACL of its folder, if that restricts\
-            \ reading, also with origin and before an upgrade to 0.12 is finalized.\
-            \ Otherwise that is the default. No effect if the default ACL is creator."
+            \ reading, also with origin. Otherwise that is the default. No effect\
+            \ if the default ACL is creator."
         origin:
           $ref: "#/components/schemas/ValueOrigin"
         recursive:

@@ -5,7 +5,7 @@
 
   <groupId>io.quorate</groupId>
   <artifactId>quorate-client</artifactId>
-  <version>0.12.0-SNAPSHOT</version>
+  <version>0.13.0-SNAPSHOT</version>
   <name>Quorate client</name>
   <description>Client of Quorate over HTTP: znodes, watches, locks, leadership, queues and counters that survive the loss of members.</description>
   <url>https://quorate.io</url>

@@ -5,7 +5,7 @@
 
   <groupId>io.quorate</groupId>
   <artifactId>quorate-shedlock</artifactId>
-  <version>0.12.0-SNAPSHOT</version>
+  <version>0.13.0-SNAPSHOT</version>
   <name>Quorate for ShedLock</name>
   <description>Keeps the locks of ShedLock in Quorate.</description>
   <url>https://quorate.io</url>

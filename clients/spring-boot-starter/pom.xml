@@ -5,7 +5,7 @@
 
   <groupId>io.quorate</groupId>
   <artifactId>quorate-spring-boot-starter</artifactId>
-  <version>0.12.0-SNAPSHOT</version>
+  <version>0.13.0-SNAPSHOT</version>
   <name>Quorate for Spring Boot</name>
   <description>A client of Quorate as a bean of Spring Boot, with imported configuration, health, metrics, events of leadership and the locks of ShedLock.</description>
   <url>https://quorate.io</url>

@@ -27,7 +27,7 @@
     <dependency>
       <groupId>io.quorate</groupId>
       <artifactId>quorate-spring-boot-starter</artifactId>
-      <version>0.12.0-SNAPSHOT</version>
+      <version>0.13.0-SNAPSHOT</version>
     </dependency>
     <!-- Only for the profile "zookeeper". -->
     <dependency>

@@ -70,5 +70,5 @@ exec "$WORK/bin/quorate" "\$@"
 END
 printf '#!/bin/sh\nexec sleep infinity\n' >"$WORK/server"
 chmod +x "$WORK"/bin/* "$WORK/server"
-touch "$WORK/quorate_0.12.0_amd64.deb"
+touch "$WORK/quorate_0.13.0_amd64.deb"
 PATH=$WORK/bin:$PATH

@@ -5,7 +5,7 @@
 
   <groupId>io.quorate</groupId>
   <artifactId>quorate-embedded</artifactId>
-  <version>0.12.0-SNAPSHOT</version>
+  <version>0.13.0-SNAPSHOT</version>
   <name>Quorate embedded</name>
   <description>An embeddable Quorate member for tests and applications, with a JUnit extension.</description>
   <url>https://quorate.io</url>

@@ -5,7 +5,7 @@
 
   <groupId>io.quorate</groupId>
   <artifactId>quorate-server</artifactId>
-  <version>0.12.0-SNAPSHOT</version>
+  <version>0.13.0-SNAPSHOT</version>
   <name>Quorate server</name>
   <description>The executable jar of the Quorate server, with which an embedded member serves HTTP.</description>
   <url>https://quorate.io</url>

@@ -24,7 +24,6 @@ import io.quorate.server.env.SystemEnvironment;
 import io.quorate.state.FormatLevel;
 import io.quorate.state.apply.StateMachine;
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -60,8 +59,13 @@ import org.junit.jupiter.api.Test;
 class ArchitectureTest {
   /** A constant of {@link FormatLevel}, or what a level is compared with. */
   private static final Pattern LEVEL_USE =
+      Pattern.compile("(FormatLevel\\.[A-Z_]+)\\b|[lL]evel(?:\\(\\))?\\s+[<>]=?\\s+(\\d+)\\b");
+
+  /** A constant of another class than {@link FormatLevel} in the place of a level. */
+  private static final Pattern FOREIGN_LEVEL =
       Pattern.compile(
-          "(FormatLevel\\.[A-Z_]+)\\b|[lL]evel(?:\\(\\))?\\s+[<>]=?\\s+(\\d+|[A-Z]\\w+\\.[A-Z_]+)\\b");
+          "(?:\\blevel(?:\\(\\))?\\s+[<>]=?\\s+|new Requirements\\(\\s*)"
+              + "(?!FormatLevel\\.)(?:[A-Z]\\w+\\.)*[A-Z_]{2,}\\b");
 
   /** The top-level packages, lowest layer first. Each may import only those before it. */
   private static final List<String> LAYERS =
@@ -443,20 +447,26 @@ class ArchitectureTest {
     assertThat(violations).isEmpty();
   }
 
-  /** Returns the value of a literal, or of a constant such as {@code CheckedAcl.LEVEL}. */
+  /** Returns the value of a literal, or of a constant of {@link FormatLevel}. */
   private static int valueOf(String level) throws ReflectiveOperationException {
-    String[] names = level.split("\\.");
-    if (names.length == 1) {
-      return Integer.parseInt(level);
-    }
-    for (JavaClass type : PRODUCTION_CLASSES) {
-      if (type.getSimpleName().equals(names[0]) && type.tryGetField(names[1]).isPresent()) {
-        Field constant = type.getField(names[1]).reflect();
-        constant.setAccessible(true);
-        return constant.getInt(null);
+    return level.startsWith("FormatLevel.")
+        ? FormatLevel.class.getField(level.substring(level.indexOf('.') + 1)).getInt(null)
+        : Integer.parseInt(level);
+  }
+
+  /** {@link FormatLevel} lists all that a level changes. */
+  @Test
+  void levelsAreComparedOnlyWithConstantsOfFormatLevel() throws IOException {
+    var violations = new ArrayList<String>();
+    try (Stream<Path> files = Files.walk(Path.of("src/main/java/io/quorate"))) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        FOREIGN_LEVEL
+            .matcher(Files.readString(file))
+            .results()
+            .forEach(use -> violations.add(file + ": " + use.group()));
       }
     }
-    throw new NoSuchFieldException(level);
+    assertThat(violations).isEmpty();
   }
 
   @Test

@@ -4,7 +4,6 @@ import io.quorate.config.SharedConfiguration;
 import io.quorate.config.SharedConfiguration.Key;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
@@ -22,8 +21,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The new value is stored only after the cluster has it, so a crash in between delays the raise
  * until the next start. Like {@code PATCH /cluster/settings}, the raise is a linearizable read and
- * a {@link Command.Configure}. It waits for {@link FormatLevel#SETTINGS_REVISIONS}, below which it
- * could undo a concurrent change.
+ * a {@link Command.Configure}.
  *
  * <p>Confined to the tick thread, except for the stages of its one attempt in flight.
  */
@@ -41,20 +39,13 @@ public final class LimitRaiser {
     void write(ConfiguredLimits limits);
   }
 
-  /** Only moves forward. */
-  private enum Phase {
-    PENDING,
-    AWAITING_FINALIZATION,
-    SETTLED
-  }
-
   private final Coordinator coordinator;
   private final SharedConfiguration configuration;
   private final ConfiguredLimits configured;
   private final Store store;
   private final Optional<ConfiguredLimits> lastStart;
   private CompletableFuture<?> attempt = CompletableFuture.completedFuture(true);
-  private volatile Phase phase = Phase.PENDING;
+  private volatile boolean isSettled;
 
   /** The limits above which a configured one is a raise. Fixed by the first read. */
   private volatile @Nullable ConfiguredLimits baseline;
@@ -74,14 +65,9 @@ public final class LimitRaiser {
 
   boolean isDue() {
     return attempt.isDone()
-        && phase != Phase.SETTLED
-        && (phase == Phase.PENDING || checksRevisions(coordinator.state()))
+        && !isSettled
         && coordinator.isCaughtUp()
         && coordinator.state().settings().revision() >= FIRST_REVISION;
-  }
-
-  private static boolean checksRevisions(State state) {
-    return state.level() >= FormatLevel.SETTINGS_REVISIONS;
   }
 
   /** Starts an attempt. One that fails, or loses to a concurrent change, leaves this task due. */
@@ -95,15 +81,6 @@ public final class LimitRaiser {
     if (raised.equals(current)) {
       settle(state);
       return CompletableFuture.completedFuture(true);
-    }
-    if (!checksRevisions(state)) {
-      phase = Phase.AWAITING_FINALIZATION;
-      LOG.info(
-          "Raising cluster-wide limits once the upgrade is finalized: current={}, raised={}. For"
-              + " an earlier effect, use PATCH /cluster/settings",
-          limitsOf(current),
-          limitsOf(raised));
-      return CompletableFuture.completedFuture(false);
     }
     var command = new Command.Configure(raised.withAccess(ClusterSettings.Access.UNSET));
     return coordinator
@@ -159,7 +136,7 @@ public final class LimitRaiser {
     if (!lastStart.equals(Optional.of(configured))) {
       store.write(configured);
     }
-    phase = Phase.SETTLED;
+    isSettled = true;
     List<String> differences = SettingsDifferences.of(configuration, state);
     if (!differences.isEmpty()) {
       LOG.warn(

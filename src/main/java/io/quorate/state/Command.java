@@ -628,8 +628,8 @@ public sealed interface Command {
 
     private static Requirements of(Command command) {
       return switch (command) {
-        case Create create -> ofCreation(create.parents());
-        case Put put -> ofCreation(put.parents());
+        case Create create -> GROWING;
+        case Put put -> GROWING;
         case SetData set -> GROWING;
         case Delete delete -> NON_GROWING;
         case DeleteTree delete -> NON_GROWING;
@@ -643,14 +643,14 @@ public sealed interface Command {
         case Multi multi -> ofAll(multi.ops());
         case Transaction transaction ->
             ofAll(transaction.then()).and(ofAll(transaction.otherwise()));
-        case Guarded guarded -> ofGuards(guarded.conditions()).and(of(guarded.command()));
+        case Guarded guarded -> NON_GROWING.and(of(guarded.command()));
         case Enter enter -> GROWING;
         case EnterOnce enter -> GROWING;
         case Leave leave -> NON_GROWING;
         case Meet meet -> GROWING;
         case AddItem add -> GROWING;
         case SetQueue set -> GROWING;
-        case Requeue requeue -> new Requirements(FormatLevel.REQUEUE, true);
+        case Requeue requeue -> GROWING;
         // These only move existing items. Consumers must keep running, since completing items frees
         // capacity.
         case TakeItems take -> NON_GROWING;
@@ -666,10 +666,7 @@ public sealed interface Command {
         case SetPolicy set -> GROWING;
         case ChangeGrants change -> growingIf(!change.added().entries().isEmpty());
         case RemovePolicy remove -> NON_GROWING;
-        case SetRules set ->
-            RuleSet.teamOf(set.rules()).isPresent()
-                ? new Requirements(FormatLevel.TEAMS, true)
-                : GROWING;
+        case SetRules set -> GROWING;
         case RemoveRules remove -> NON_GROWING;
         case Promote promote -> NON_GROWING;
         case Purge purge -> NON_GROWING;
@@ -694,17 +691,6 @@ public sealed interface Command {
                 .and(growingIf(steps.steps().stream().anyMatch(KeyStep::mayGrow)));
         case Migrate migrate -> growingIf(migrate.step().mayGrow());
       };
-    }
-
-    private static Requirements ofCreation(Parents parents) {
-      return parents == Parents.OPEN ? new Requirements(FormatLevel.INHERITED_ACLS, true) : GROWING;
-    }
-
-    private static Requirements ofGuards(List<Condition> conditions) {
-      boolean checksPolicy =
-          conditions.stream()
-              .anyMatch(guard -> guard.precondition() instanceof Precondition.CheckedPolicy);
-      return checksPolicy ? new Requirements(FormatLevel.CHECKED_POLICIES, false) : NON_GROWING;
     }
 
     private static Requirements ofAll(List<Op> ops) {

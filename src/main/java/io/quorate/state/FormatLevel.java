@@ -26,10 +26,10 @@ public final class FormatLevel {
    * serves below it. Lower levels remain for replaying old logs and archives, so only {@code state}
    * knows them.
    */
-  public static final int MIN_SERVING = 11;
+  public static final int MIN_SERVING = 12;
 
   /** The highest level that this build supports. */
-  public static final int NEWEST = 12;
+  public static final int NEWEST = 13;
 
   /** Adds policies, and ACLs that name {@code jwt}, {@code group} and {@code sasl} identities. */
   public static final int POLICIES = 1;

@@ -219,9 +219,6 @@ final class MirrorConnection implements AutoCloseable {
         return;
       }
       PurgeCursor next = batch.mirror().purges().after(zxid, withheld);
-      if (!next.skipped().isEmpty() && coordinator.state().level() < PurgeCursor.SKIPPING_LEVEL) {
-        return;
-      }
       Optional<Command> command = MirroredPurges.toCommand(batch.mirror(), purge);
       if (command.isPresent()
           && submit(command.get()).outcome() instanceof Outcome.Rejected rejected) {

@@ -3,7 +3,6 @@ package io.quorate.migration.mirror;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.rules.RuleDocuments;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.MirroredTree;
 import io.quorate.state.State;
 import io.quorate.state.kept.KeptVersions;
@@ -95,12 +94,7 @@ final class MirroredRules {
     return commands;
   }
 
-  /** A team waits until the standby is finalized, so that it does not hold up the other rules. */
-  private static List<Command> replacement(RuleScope scope, List<Rule> wanted, State state) {
-    List<Rule> rules =
-        state.level() >= FormatLevel.TEAMS
-            ? wanted
-            : wanted.stream().map(rule -> rule.withTeam(null)).toList();
+  private static List<Command> replacement(RuleScope scope, List<Rule> rules, State state) {
     RuleSet current = state.rules().at(scope);
     if (current != null && current.rules().equals(rules)) {
       return List.of();

@@ -13,9 +13,6 @@ import tools.jackson.databind.JsonNode;
  * @param skipped the zxids of earlier purges that the source withheld, in ascending order
  */
 record PurgeCursor(long zxid, List<Long> skipped) {
-  /** The format level from which a cursor may skip purges. A leader of 0.11 would forget them. */
-  static final int SKIPPING_LEVEL = 12;
-
   static final PurgeCursor START = new PurgeCursor(0, List.of());
 
   static PurgeCursor read(JsonNode fields) {

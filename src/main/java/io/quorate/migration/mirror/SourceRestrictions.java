@@ -50,9 +50,9 @@ final class SourceRestrictions {
   private @Nullable LocalVersion narrowed;
   private @Nullable LocalVersion widened;
 
-  private record LocalVersion(Policies policies, long rulesVersion, int level) {
+  private record LocalVersion(Policies policies, long rulesVersion) {
     static LocalVersion of(State state) {
-      return new LocalVersion(state.policies(), state.rules().version(), state.level());
+      return new LocalVersion(state.policies(), state.rules().version());
     }
   }
 

@@ -10,7 +10,6 @@ import io.quorate.server.monitoring.AuditLog;
 import io.quorate.server.overload.ClientProtocol;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.SeededSessions;
 import io.quorate.state.Session;
@@ -213,7 +212,7 @@ public final class SessionService {
     long nonce = random.nextLong();
     long id = seededId(seed, nonce);
     boolean isRetry = SeededSessions.find(state.sessions(), id, secret.hash()).isPresent();
-    if (state.level() < FormatLevel.PIPELINED_OPENS || isRetry || !canPipeline(id, state)) {
+    if (isRetry || !canPipeline(id, state)) {
       return Optional.empty();
     }
     return Optional.of(

@@ -34,7 +34,6 @@ class RaisedLimitsTest extends SimulatedClusterTestBase
   private static final int SETTLE_MS = 6_000;
 
   private final SimLimits limits = new SimLimits();
-  private int initialLevel = FormatLevel.NEWEST;
 
   @AfterEach
   void releaseFiles() {
@@ -55,19 +54,13 @@ class RaisedLimitsTest extends SimulatedClusterTestBase
   }
 
   @Test
-  void raisesWaitForTheFinalizationAndDoNotUndoEachOther() {
-    initialLevel = FormatLevel.MIN_SERVING;
+  void concurrentRaisesDoNotUndoEachOther() {
     startMembers();
-    ClusterSettings before = settings();
     limits.configure(1, Map.of(DATA_SIZE, "2MB"));
     limits.configure(2, Map.of(HISTORY, "200000 events, 64MB"));
     limits.configure(3, Map.of(HISTORY, "100000 events, 128MB"));
     simulation.members.forEach(SimMember::crash);
     simulation.members.forEach(SimMember::start);
-    simulation.runFor(SETTLE_MS);
-    assertThat(settings()).isEqualTo(before);
-
-    submit(new Command.RaiseLevel(FormatLevel.SETTINGS_REVISIONS));
     simulation.runFor(2 * SETTLE_MS);
 
     assertThat(settings().maxDataBytes()).isEqualTo(2 * MB);
@@ -208,7 +201,7 @@ class RaisedLimitsTest extends SimulatedClusterTestBase
 
   @Override
   public Optional<State> initialState() {
-    return Optional.of(States.atLevel(initialLevel));
+    return Optional.of(States.atLevel(FormatLevel.NEWEST));
   }
 
   @Override

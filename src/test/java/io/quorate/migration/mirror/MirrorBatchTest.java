@@ -85,23 +85,8 @@ class MirrorBatchTest {
   }
 
   @Test
-  void teamIsCopiedOnceTheStandbyIsFinalized() throws IOException {
-    Mirror mirror = Mirror.of(state).orElseThrow();
-    var source =
-        "{\"rules\":[{\"path\":\"/app\",\"rules\":[{\"secret\":true,\"team\":\"shop\"}]}]}";
-    var wanted = MirroredRules.read(mirror, Json.MAPPER.readTree(source));
-    state = State.initial(ClusterSettings.DEFAULT);
-    apply(new Command.RaiseLevel(FormatLevel.MIN_SERVING));
-
-    List<Command> early = MirroredRules.changes(mirror, wanted, state);
-    early.forEach(this::apply);
-
-    assertThat(early).map(Command::requiredLevel).containsExactly(FormatLevel.MIN_SERVING);
-    assertThat(state.rules().isSecret(LEASE)).isTrue();
-    assertThat(MirroredRules.changes(mirror, wanted, state)).isEmpty();
-
-    apply(new Command.RaiseLevel(FormatLevel.NEWEST));
-    MirroredRules.changes(mirror, wanted, state).forEach(this::apply);
+  void teamIsCopied() throws IOException {
+    copyRule("{\"secret\":true,\"team\":\"shop\"}");
 
     assertThat(state.rules().all().getFirst().team()).contains("shop");
   }

@@ -73,7 +73,7 @@ class QuotaModelTest {
     var random = new Random(seed);
     var commands = RandomCommands.withRecipes(seed);
     State state = State.initial(RandomCommands.TIGHT_LIMITS);
-    int level = random.nextInt(4) == 0 ? FormatLevel.MIN_SERVING : FormatLevel.NEWEST;
+    int level = random.nextInt(4) == 0 ? FormatLevel.QUOTA_RESERVE - 1 : FormatLevel.NEWEST;
     state = check(state, fromCluster(new Command.RaiseLevel(level)), commands.stamp());
     for (int batch = 0; batch < 100; batch++) {
       State start = batch % 10 == 0 ? reloaded(state) : state;

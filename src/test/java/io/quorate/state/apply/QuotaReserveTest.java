@@ -39,8 +39,8 @@ class QuotaReserveTest {
   private final StateMachineFixture machine = new StateMachineFixture();
 
   @Test
-  void lockIsRejectedBeforeFinalization() {
-    fill(FormatLevel.MIN_SERVING, 4);
+  void lockIsRejectedBelowTheFormatLevel() {
+    fill(FormatLevel.QUOTA_RESERVE - 1, 4);
 
     assertExceeded(LOCK);
   }

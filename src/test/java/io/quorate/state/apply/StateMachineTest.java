@@ -129,7 +129,6 @@ class StateMachineTest {
     State open = apply(empty, set).state();
     State changed = apply(open, new Command.SetPolicy(ZPath.ROOT, other)).state();
 
-    assertThat(set.requiredLevel()).isEqualTo(12);
     assertThat(apply(open, remove).state().policies().isEmpty()).isTrue();
     assertThat(apply(changed, set).state().policies()).isEqualTo(changed.policies());
     assertThat(apply(changed, remove).state().policies()).isEqualTo(changed.policies());

@@ -2,7 +2,6 @@ package io.quorate.state.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quorate.state.Command;
 import io.quorate.state.bytes.ByteReader;
 import io.quorate.state.bytes.ByteWriter;
 import io.quorate.state.bytes.MalformedException;
@@ -46,13 +45,5 @@ class RuleTeamTest {
     RuleCodec.write(out, rules);
 
     assertThat(RuleCodec.readRules(ByteReader.wrap(out.toArray(), 0, out.size()))).isEqualTo(rules);
-  }
-
-  @Test
-  void onlyARuleWithATeamNeedsLevel12() {
-    var named = new Command.SetRules(subtree("/t"), List.of(QUOTA, QUOTA.withTeam("shop")));
-
-    assertThat(named.requiredLevel()).isEqualTo(12);
-    assertThat(new Command.SetRules(subtree("/t"), List.of(QUOTA)).requiredLevel()).isEqualTo(11);
   }
 }

@@ -6,7 +6,6 @@ import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.InheritedAcl;
 import io.quorate.state.ProtectiveAcl;
 import io.quorate.state.Submission;
@@ -60,13 +59,9 @@ public final class DefaultAcls {
     return requested == null ? withoutInheritance(caller) : of(requested, caller);
   }
 
-  /**
-   * Like {@link #parents}, for a service instance that is registered at the format {@code level}.
-   */
-  public Command.Parents parentsOfInstance(HttpCaller caller, int level) {
-    return level >= FormatLevel.INHERITED_ACLS && !usesCreatorAcl(caller)
-        ? Command.Parents.OPEN
-        : parents(true, caller);
+  /** Like {@link #parents}, for a service instance. */
+  public Command.Parents parentsOfInstance(HttpCaller caller) {
+    return usesCreatorAcl(caller) ? Command.Parents.OWNED : Command.Parents.OPEN;
   }
 
   /** Returns the ACL for a request that specifies none. */

@@ -129,12 +129,12 @@ final class ClusterSchemas {
       name = "one member",
       value =
           "{\"clusterId\":\"456f32a2-80f1-a30e-6321-887f668ac8de\",\"members\":[{\"id\":1,"
-              + "\"role\":\"leader\",\"term\":3,\"applied\":120,\"committed\":120,\"lag\":0,"
+              + "\"role\":\"leader\",\"term\":3,\"applied\":130,\"committed\":130,\"lag\":0,"
               + "\"addresses\":{\"http\":\"host1:8080\",\"zookeeper\":\"host1:2181\","
               + "\"replication\":\"host1:9641\"},\"health\":\"ok\",\"zone\":\"eu-west\","
               + "\"roundTripMs\":{\"2\":0.4,\"3\":61.2},\"heap\":{\"used\":3000,"
               + "\"budget\":268435456,\"data\":2000,\"history\":1000,\"keptVersions\":0},"
-              + "\"version\":\"0.12.0\",\"formatLevel\":12}],\"formatLevel\":12}")
+              + "\"version\":\"0.13.0\",\"formatLevel\":13}],\"formatLevel\":13}")
   @Schema(name = "Cluster")
   record ClusterDocument(
       String clusterId,

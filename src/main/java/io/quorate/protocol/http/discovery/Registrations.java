@@ -190,7 +190,7 @@ final class Registrations {
       WriteOptions options,
       State state) {
     ZPath path = registration.path;
-    Command.Put put = put(registration, registration.instance, options, state);
+    Command.Put put = put(registration, registration.instance, options);
     // Ignoring a quota's rejection instead would skip the checks that follow it.
     commands.authorize(options, state.withoutQuotas(), put);
     Optional<String> obstacle = DiscoveryTree.whyUnavailable(state);
@@ -328,7 +328,7 @@ final class Registrations {
     boolean enabled =
         new DrainStateMachine(state, path).registersAsEnabled(registration.registrant());
     ServiceInstance instance = registration.instance.withEnabled(enabled);
-    Command.Put put = put(registration, instance, options, state);
+    Command.Put put = put(registration, instance, options);
     WriteOptions checked =
         accessGuard.checkPut(RequestTarget.of(registration.request), options, put);
     return InstanceCommands.unlessConflicted(options.caller(), submitter.submit(checked, put))
@@ -336,7 +336,7 @@ final class Registrations {
   }
 
   private Command.Put put(
-      Registration registration, ServiceInstance instance, WriteOptions options, State state) {
+      Registration registration, ServiceInstance instance, WriteOptions options) {
     ZPath path = registration.path;
     long session = options.session();
     Lifetime lifetime = session == 0 ? Lifetime.PERSISTENT : new Lifetime.Ephemeral(session);
@@ -348,7 +348,7 @@ final class Registrations {
         registration.precondition,
         defaultAcls.ofInstance(registration.requestedAcl(), options.caller()),
         lifetime,
-        defaultAcls.parentsOfInstance(options.caller(), state.level()),
+        defaultAcls.parentsOfInstance(options.caller()),
         registration.precondition instanceof Precondition.Absent
             ? Command.LifetimeScope.NEW_ZNODE
             : Command.LifetimeScope.ANY_ZNODE);

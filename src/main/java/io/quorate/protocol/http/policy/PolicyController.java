@@ -28,7 +28,6 @@ import io.quorate.server.DryRun;
 import io.quorate.server.WriteResult;
 import io.quorate.server.access.AccessChange;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.GrantChanges;
 import io.quorate.state.HiddenPaths;
 import io.quorate.state.KeyPermissions;
@@ -221,12 +220,6 @@ class PolicyController implements PolicyApi {
         && !IdempotencyKeys.isRetry(options.idempotencyKey(), state)) {
       throw Problems.noAuth("not allowed to administer " + path, options.caller())
           .atZxid(state.zxid());
-    }
-    if (state.level() < FormatLevel.CHECKED_POLICIES) { // a dry run would not notice
-      throw new Problem(
-          501,
-          "UNIMPLEMENTED",
-          "a conditional change of a policy needs format level 12; finalize the upgrade first");
     }
     Policy policy = state.policies().at(path);
     return condition.guard(

@@ -110,7 +110,7 @@ class TransactionController implements TransactionApi {
     WriteOptions writeContext = submitter.writeOptions(request, target, body);
     var transaction = JsonRecords.read(document, "a transaction", ZnodeSchemas.Transaction.class);
     SingletonSupplier<State> latest = SingletonSupplier.of(stateReader::linearizableState);
-    var reader = new TransactionReader(writeContext.session(), defaultAcls, caller, latest::obtain);
+    var reader = new TransactionReader(writeContext.session(), defaultAcls, caller);
     Command command = reader.read(transaction);
     Map<ZPath, Origin> origins = reader.origins();
     if (command instanceof Command.Joint joint) {
@@ -275,7 +275,7 @@ class TransactionController implements TransactionApi {
    */
   private static List<Outcome> inRequestOrder(List<RequestedOp> operations, List<Outcome> results) {
     if (results.isEmpty() || !(results.getLast() instanceof Outcome.OfKeys keys)) {
-      // Further results are those of InheritedAcls.parentUpdates.
+      // A result that was cached at format level 11 can end with those of added operations.
       return results.subList(0, Math.min(results.size(), operations.size()));
     }
     List<TxnResult.OpResult> keyResults =

@@ -17,11 +17,9 @@ import io.quorate.protocol.http.znode.ZnodeSchemas.Operation;
 import io.quorate.protocol.http.znode.ZnodeSchemas.Transaction;
 import io.quorate.server.access.AccessChange.Origin;
 import io.quorate.state.Command;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.Precondition;
 import io.quorate.state.Readers;
-import io.quorate.state.State;
 import io.quorate.state.mvcc.Txn;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
@@ -33,7 +31,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -51,18 +48,14 @@ final class TransactionReader {
   private final long session;
   private final DefaultAcls defaultAcls;
   private final HttpCaller caller;
-  private final Supplier<State> state;
   private final Map<ZPath, Origin> origins = new HashMap<>();
 
   /**
    * Creates a reader for one request.
    *
    * @param session the session that owns any ephemeral znodes that the transaction creates, or 0
-   * @param state see {@link InheritedAcls}
    */
-  TransactionReader(
-      long session, DefaultAcls defaultAcls, HttpCaller caller, Supplier<State> state) {
-    this.state = state;
+  TransactionReader(long session, DefaultAcls defaultAcls, HttpCaller caller) {
     this.session = session;
     this.defaultAcls = defaultAcls;
     this.caller = caller;
@@ -174,7 +167,6 @@ final class TransactionReader {
 
   private List<Command.Op> parseOperations(JsonNode json, String branch) {
     var operations = new ArrayList<Command.Op>();
-    var inheritedAcls = new InheritedAcls(state, caller.identities());
     List<JsonNode> requested = list(json, branch);
     for (int i = 0; i < requested.size(); i++) {
       JsonNode operation = requested.get(i);
@@ -183,14 +175,12 @@ final class TransactionReader {
       }
       if (!KeyOperations.isOperation(operation)) {
         try {
-          operations.add(parseOperation(operation, inheritedAcls));
-          inheritedAcls.add(operations.getLast());
+          operations.add(parseOperation(operation));
         } catch (Problem invalid) {
           throw invalid.with("branch", branch).with("failed", i);
         }
       }
     }
-    operations.addAll(inheritedAcls.parentUpdates());
     if (operations.size() > MAX_OPERATIONS) {
       throw Problem.tooLarge(
           "a transaction may have at most " + MAX_OPERATIONS + " operations per branch",
@@ -204,7 +194,7 @@ final class TransactionReader {
     return operations;
   }
 
-  private Command.Op parseOperation(JsonNode json, InheritedAcls inheritedAcls) {
+  private Command.Op parseOperation(JsonNode json) {
     String kind =
         TransactionController.OPERATIONS.stream()
             .filter(json::has)
@@ -215,7 +205,7 @@ final class TransactionReader {
       origins.put(path(kind.equals("set") ? op.set() : op.create()), parseOrigin(op));
     }
     return switch (kind) {
-      case "create" -> parseCreate(op, inheritedAcls);
+      case "create" -> parseCreate(op);
       case "set" -> parseSet(op);
       case "upsert" -> parseUpsert(op);
       case "setAcl" ->
@@ -274,7 +264,7 @@ final class TransactionReader {
     return item;
   }
 
-  private Command.Create parseCreate(Operation op, InheritedAcls inheritedAcls) {
+  private Command.Create parseCreate(Operation op) {
     boolean sequential = op.sequential();
     String text = op.create();
     ZPath parent;
@@ -292,7 +282,7 @@ final class TransactionReader {
     }
     Lifetime lifetime = parseLifetime(op);
     Command.Naming naming = sequential ? Command.Naming.SEQUENTIAL : Command.Naming.EXACT;
-    Acl acl = parseAcl(op, parent, inheritedAcls);
+    Acl acl = parseAcl(op);
     Command.Parents parents = defaultAcls.parents(op.parents(), caller);
     return new Command.Create(
         parent,
@@ -305,21 +295,16 @@ final class TransactionReader {
         op.inheritAcl() ? parents : defaultAcls.parentsOf(parents, acl, lifetime, naming));
   }
 
-  private Acl parseAcl(Operation op, ZPath parent, InheritedAcls inheritedAcls) {
+  private Acl parseAcl(Operation op) {
     if (!op.acl().isMissingNode()) {
       if (op.inheritAcl()) {
         throw Problem.badArguments("\"acl\" and \"inheritAcl\" are mutually exclusive");
       }
       return Json.readAcl(op.acl());
     }
-    Acl defaultAcl = defaultAcls.defaultFor(caller);
-    if (op.inheritAcl()) {
-      boolean isResolvedHere =
-          defaultAcl.isUnspecified() && state.get().level() < FormatLevel.INHERITED_ACLS;
-      return isResolvedHere ? inheritedAcls.ofChild(parent) : defaultAcl;
-    }
     // An export omits an open ACL, so an imported znode without one was open.
-    return op.origin().isMissingNode() ? defaultAcl : defaultAcls.withoutInheritance(caller);
+    boolean wasOpen = !op.inheritAcl() && !op.origin().isMissingNode();
+    return wasOpen ? defaultAcls.withoutInheritance(caller) : defaultAcls.defaultFor(caller);
   }
 
   private Command.Op parseSet(Operation op) {

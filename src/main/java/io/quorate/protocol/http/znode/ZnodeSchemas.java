@@ -378,8 +378,8 @@ final class ZnodeSchemas {
       @Schema(
               description =
                   "create: gives the znode the ACL of its folder, if that restricts reading, also"
-                      + " with origin and before an upgrade to 0.12 is finalized. Otherwise that is"
-                      + " the default. No effect if the default ACL is creator.")
+                      + " with origin. Otherwise that is the default. No effect if the default ACL"
+                      + " is creator.")
           @For("create")
           boolean inheritAcl,
       @Schema(implementation = ValueOrigin.class) @For({"create", "set"}) JsonNode origin,

@@ -7,11 +7,9 @@ import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.server.recipes.RecipeService;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import io.quorate.testing.InMemoryReplicator.ProposalOutcome;
-import io.quorate.testing.TestServer;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,58 +30,34 @@ class LocksHttpTest extends RecipeTestBase {
     server.member.pauseClock();
   }
 
-  /** The client never got the session token, so the lock could not be released for 47 minutes. */
+  /**
+   * The client never got the session token, so the instance could not be removed for 47 minutes.
+   */
   @Test
-  void failedLockRequestClosesItsNewSession() {
-    try (WebServer older = startWithTwoEntriesPerKeyedLock()) {
-      assertFailedLockRequestClosesItsNewSession(older);
-    }
-  }
-
-  private static WebServer startWithTwoEntriesPerKeyedLock() {
-    WebServer older =
-        WebServer.start(TestServer.startAtLevel(FormatLevel.PIPELINED_OPENS - 1), beans -> {});
-    older.member.pauseClock();
-    return older;
-  }
-
-  private static void assertFailedLockRequestClosesItsNewSession(WebServer target) {
+  void failedRequestClosesItsNewSession() {
     var requested = new CountDownLatch(1);
-    target.replicator().blockProposalThread(() -> awaitLatch(requested));
+    server.replicator().blockProposalThread(() -> awaitLatch(requested));
     CompletableFuture<RawResponse> failed =
         sendAsync(
             () ->
-                target
+                server
                     .http()
                     .with("Idempotency-Key", "two entries")
-                    .post("/locks/failed", "{\"ttl\":\"47m\"}"));
-    await().until(() -> target.member.coordinator().queuedWriteCount() > 0);
-    // The session is opened, then the lock command fails to reach a majority.
-    target
+                    .put("/services/failed/a", "{\"port\":80,\"ttl\":\"47m\"}"));
+    await().until(() -> server.member.coordinator().queuedWriteCount() > 0);
+    // The session is opened, then the registration fails to reach a majority.
+    server
         .replicator()
         .blockProposalThread(
-            () -> target.replicator().setProposalOutcome(ProposalOutcome.REJECTED));
-    int failedBefore = target.replicator().failedProposalCount();
+            () -> server.replicator().setProposalOutcome(ProposalOutcome.REJECTED));
+    int failedBefore = server.replicator().failedProposalCount();
     requested.countDown();
-    await().until(() -> target.replicator().failedProposalCount() > failedBefore);
-    target.member.skipRequestTimeout();
+    await().until(() -> server.replicator().failedProposalCount() > failedBefore);
+    server.member.skipRequestTimeout();
     expect(503, awaitResponse(failed));
 
-    target.replicator().setProposalOutcome(ProposalOutcome.COMMITTED);
-    awaitNoSessionWithTimeout(target, 47 * 60_000);
-  }
-
-  @Test
-  void retryRecoversALockThatCommittedAfterItsTimeout() {
-    try (WebServer older = startWithTwoEntriesPerKeyedLock()) {
-      assertRetrySucceedsAfterLateCommit(
-          older,
-          () ->
-              older
-                  .http()
-                  .with("Idempotency-Key", "late lock")
-                  .post("/locks/recovered", "{\"ttl\":\"44m\"}"));
-    }
+    server.replicator().setProposalOutcome(ProposalOutcome.COMMITTED);
+    awaitNoSessionWithTimeout(server, 47 * 60_000);
   }
 
   @Test

@@ -7,10 +7,8 @@ import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.protocol.http.exchange.RequestTarget;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
-import io.quorate.testing.TestServer;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -173,23 +171,6 @@ class InheritedAclHttpTest {
 
     assertThat(aclOf(server, "/services/web")).isEqualTo(Acl.OPEN);
     assertThat(aclOf(server, "/services/web/one")).isEqualTo(Acl.OPEN);
-  }
-
-  @Test
-  void onlyInheritAclProtectsBeforeTheFinalization() {
-    TestServer member = TestServer.startAtLevel(FormatLevel.INHERITED_ACLS - 1);
-    try (WebServer old = WebServer.start(member, beans -> {})) {
-      String folder = privateFolder(old);
-      String create = "{'then':[{'create':'@/a/b','parents':true,'inheritAcl':true}]}";
-
-      send(old, "POST", "/txn", create.replace("@", folder));
-      send(old, "PUT", "/znodes" + folder + "/c", "x");
-      send(old, "PUT", "/services/web/one", "{'port':80}");
-
-      assertThat(aclOf(old, folder + "/a")).isEqualTo(aclOf(old, folder));
-      assertThat(aclOf(old, folder + "/a/b")).isEqualTo(aclOf(old, folder));
-      assertThat(aclOf(old, folder + "/c")).isEqualTo(Acl.OPEN);
-    }
   }
 
   @ParameterizedTest
