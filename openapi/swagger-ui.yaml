@@ -8857,8 +8857,7 @@ components:
           format: int32
         causes:
           type: array
-          description: "Any of starting, cpu, connections and memory. Empty for a\
-            \ member of an earlier release."
+          description: "Any of starting, cpu, connections and memory."
           items:
             type: string
     PastChange:

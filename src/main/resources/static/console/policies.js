@@ -44,23 +44,20 @@ function warnOfGrantsBelow(policies, path, before, after, hasHiddenBelow) {
 }
 
 /**
- * Writes only if the policy is still the one that the user has seen. A cluster checks that only after its upgrade is finalized.
+ * Writes only if the policy is still the one that the user has seen.
  *
  * @param {import('./client.js').Client} client
  * @param {string} method
  * @param {string} resource
  * @param {{headers?: Record<string, string>, body?: string}} request
- * @param {{etag?: string} | null} seen null if the path had no policy; an older member lists no ETag
+ * @param {{etag?: string} | null} seen null if the path had no policy; only its administrators get the ETag
  */
 async function writeIfUnchanged(client, method, resource, { headers, body }, seen) {
   const condition = seen ? seen.etag && { 'If-Match': `"${seen.etag}"` } : { 'If-None-Match': '*' };
   try {
-    await client.write(method, resource, { headers: { ...headers, ...condition }, body });
+    return await client.write(method, resource, { headers: { ...headers, ...condition }, body });
   } catch (failure) {
-    if (failure.status !== 501) {
-      throw failure.code === 'BADVERSION' ? new Error(CONFLICT, { cause: failure }) : failure;
-    }
-    await client.write(method, resource, { headers, body });
+    throw failure.code === 'BADVERSION' ? new Error(CONFLICT, { cause: failure }) : failure;
   }
 }
 
@@ -133,12 +130,7 @@ export class PolicyCard {
           if (method === 'PUT') {
             await hashed(entries);
           }
-          // The only check until an upgrade is finalized.
-          const now = (await this.#client.status('policies')).policies.find((policy) => policy.path === path);
-          if (JSON.stringify(now) !== JSON.stringify(here ?? undefined)) {
-            throw new Error(CONFLICT);
-          }
-          const warnings = warningsOf((await this.#client.write(method, `${wanted}&dryRun=true`, given())).headers);
+          const warnings = warningsOf((await writeIfUnchanged(this.#client, method, `${wanted}&dryRun=true`, given(), here)).headers);
           if (showNewWarnings(gains, warnings)) {
             line.hidden = true;
             return;

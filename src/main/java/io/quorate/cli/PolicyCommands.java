@@ -309,9 +309,6 @@ final class PolicyCommands extends CliCommand {
   private void listReach(String who) {
     Request request = Request.of("GET", "/access?who=" + CliClient.urlEncode(who));
     JsonNode reach = client().send(request).json().path("reach");
-    if (reach.isMissingNode()) {
-      throw CliException.failed("this member needs PATH with --who; upgrade it to 0.12");
-    }
     if (cli.isJson()) {
       printer().json(reach);
     } else {

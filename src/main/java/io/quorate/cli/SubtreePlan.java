@@ -115,12 +115,6 @@ final class SubtreePlan {
   }
 
   private static JsonNode requirePlanned(Response response, UnaryOperator<String> origin) {
-    if (response.status() == 404) {
-      throw CliException.failed(
-          ("%s has no POST /plan, which this command needs; nothing was written. Upgrade that member"
-                  + " to 0.12, or use the CLI of its release")
-              .formatted(response.raw().uri().getAuthority()));
-    }
     try {
       return response.requireSuccess().json();
     } catch (CliException e) {

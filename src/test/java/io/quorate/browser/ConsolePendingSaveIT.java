@@ -121,30 +121,6 @@ class ConsolePendingSaveIT extends ConsoleActionTestBase {
   }
 
   @Test
-  void policyIsSavedBeforeAnUpgradeIsFinalized() throws Exception {
-    put("/pending/upgrading", "");
-    select("/pending/upgrading");
-    browser.run(
-        """
-        const realFetch = window.fetch;
-        window.fetch = async (target, options) => {
-          if (!new Headers(options.headers).has('If-None-Match')) {
-            return realFetch(target, options);
-          }
-          window.wasConditional = true;
-          return Response.json({ status: 501, code: 'UNIMPLEMENTED', detail: 'finalize the upgrade first' },
-            { status: 501, headers: { 'Content-Type': 'application/problem+json' } });
-        };""");
-    browser.click("#policy");
-
-    browser.click("#policy-set");
-
-    awaitText("#policy-card", "the policy of /pending/upgrading");
-    assertThat(browser.text("String(window.wasConditional)")).isEqualTo("true");
-    send(post("/policies?path=/pending/upgrading", "").DELETE());
-  }
-
-  @Test
   void conflictIsReportedAfterTheUserHasLeftTheEditor() throws Exception {
     startSaveAndLeave("/pending/left");
     put("/pending/left", "theirs");

@@ -88,17 +88,6 @@ class SubtreeDryRunTest extends CliTestBase {
   }
 
   @Test
-  void memberWithoutAPlannerIsNamed() throws IOException {
-    var notFound = MockMember.MockResponse.of(404, "{\"code\":\"NOTFOUND\"}");
-    try (var member = new MockMember(request -> notFound)) {
-      Result plan = runAt(member.url(), "plan", directory.toString(), "/shop");
-
-      assertThat(plan.status()).isOne();
-      assertThat(plan.err()).contains("Upgrade that member to 0.12");
-    }
-  }
-
-  @Test
   void fileMapsToTheExistingSpellingOfItsName() throws IOException {
     runOk("set", "/shop/cafe\u0301/menu", "old", "--parents");
     Files.writeString(Files.createDirectory(directory.resolve("caf\u00e9")).resolve("menu"), "new");

@@ -32,7 +32,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
-import tools.jackson.databind.node.ObjectNode;
 
 /**
  * A cluster of the last release survives a rolling upgrade, a rollback and the finalization, while
@@ -220,12 +219,9 @@ class RollingUpgradeIT {
     return "qseq1." + digit.repeat(24) + "." + number + ".." + "a".repeat(16);
   }
 
-  /** Omits {@code recipe}, which is not stored, and which 0.11 does not report. */
   private JsonNode recipeZnodes(int id) throws Exception {
     String tree = get(id, "/znodes/recipes?view=tree&depth=9&include=data,stat,acl").body();
-    JsonNode children = JSON.readTree(tree).required("children");
-    children.findParents("recipe").forEach(node -> ((ObjectNode) node).remove("recipe"));
-    return children;
+    return JSON.readTree(tree).required("children");
   }
 
   private void assertRulesAndKeptVersions() throws Exception {

@@ -28,7 +28,7 @@ final class MirroredPurges {
 
   /**
    * Lists the purges after a zxid. Those whose path {@code reader} may not see are a separate list,
-   * because a standby of 0.11 takes an entry without a path for a purge of all keys.
+   * because a standby takes an entry without a path for a purge of all keys.
    */
   static PurgeList write(State state, List<Identity> reader, long afterZxid) {
     var purges = new ArrayList<PurgeTarget>();

@@ -7,8 +7,8 @@ import java.util.Optional;
  * Remembers the heap that each member last reported. A voter that is down must hold the data when
  * it returns, so it still limits the cluster.
  *
- * <p>A value is the heap in MB times 100, plus the region size in MB. Smaller regions have odd
- * codes, which earlier builds treat like 1 MB.
+ * <p>A value is the heap in MB times 100, plus the region size in MB. Smaller regions have codes of
+ * their own.
  */
 final class KnownHeaps extends LastReportedValues {
   private static final int FACTOR = 100;

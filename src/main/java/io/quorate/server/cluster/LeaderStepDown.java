@@ -47,15 +47,12 @@ public final class LeaderStepDown {
     if (!replicator.leadership().localLeader() || !mayTransfer) {
       return;
     }
-    QuorumRules rules = memberStatus.rules();
     String reason = reasonNotToLead();
     if (reason != null) {
-      rules.successor(replicator.membership()).ifPresent(id -> transferTo(id, reason, nowMs));
-    } else if (coordinator.formatLevelProblem().isPresent()) {
-      // An older member still serves, and its clients need a leader that expires sessions.
-      rules
-          .olderSuccessor(replicator.membership())
-          .ifPresent(id -> transferTo(id, "this version needs a higher format level", nowMs));
+      memberStatus
+          .rules()
+          .successor(replicator.membership())
+          .ifPresent(id -> transferTo(id, reason, nowMs));
     }
   }
 

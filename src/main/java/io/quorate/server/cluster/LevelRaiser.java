@@ -17,9 +17,6 @@ import org.slf4j.LoggerFactory;
  * On the leader, raises the cluster's {@link FormatLevel} as far as {@link QuorumRules#targetLevel}
  * allows. On every member, logs the remedy while the level stays below the minimum. Confined to the
  * tick thread.
- *
- * <p>Below the minimum, upgraded members leave the leadership to older ones. While an upgraded one
- * leads, for example because only an older observer remains, no session or lease expires.
  */
 public final class LevelRaiser {
   private static final Logger LOG = LoggerFactory.getLogger(LevelRaiser.class);

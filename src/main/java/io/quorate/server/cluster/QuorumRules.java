@@ -255,19 +255,7 @@ public final class QuorumRules {
 
   /** On the leader: returns the other voter with the longest log among those that can lead. */
   Optional<Integer> successor(MembershipView cluster) {
-    return successorAmong(votersOf(cluster), cluster);
-  }
-
-  /** Like {@link #successor}, but among the voters that run an older version than this member. */
-  Optional<Integer> olderSuccessor(MembershipView cluster) {
-    return successorAmong(
-        votersOf(cluster).filter(voter -> supportedLevel(voter, cluster) < table.localLevel()),
-        cluster);
-  }
-
-  private Optional<Integer> successorAmong(
-      Stream<Replicator.Progress> voters, MembershipView cluster) {
-    return voters
+    return votersOf(cluster)
         .filter(voter -> voter.member().id() != cluster.localId() && canLead(voter, cluster))
         .max(Comparator.comparingLong(Replicator.Progress::matchIndex))
         .map(voter -> voter.member().id());

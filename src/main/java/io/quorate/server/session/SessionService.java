@@ -234,8 +234,7 @@ public final class SessionService {
 
   private Submission openSubmission(
       long id, SessionSecret secret, int timeoutMs, int maxTimeoutMs) {
-    // The extended range needs a newer command, which some members may not support during an
-    // upgrade.
+    // A timeout in the cluster's range needs no maximum, and then has a shorter encoding.
     int extendedMaxMs =
         timeoutMs > coordinator.state().settings().maxSessionTimeoutMs() ? maxTimeoutMs : 0;
     return Submission.of(

@@ -55,8 +55,7 @@ public final class ValueCodec {
 
   /**
    * Writes the ACL that a command gives to a new znode. {@link Acl#UNSPECIFIED} is the long form of
-   * the open ACL, which level 11 reads but never writes. A member can thus propose it without
-   * knowing the level at which the entry will be applied.
+   * the open ACL, which no log below level 12 has.
    */
   public static void writeRequested(ByteWriter out, Acl acl) {
     if (acl.isUnspecified()) {

@@ -78,10 +78,6 @@ public record RuleSet(RuleScope scope, List<Rule> rules, long version) {
   }
 
   public Optional<String> team() {
-    return teamOf(rules);
-  }
-
-  public static Optional<String> teamOf(List<Rule> rules) {
     return rules.stream().map(Rule::team).filter(Objects::nonNull).findFirst();
   }
 

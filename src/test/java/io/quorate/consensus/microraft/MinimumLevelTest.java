@@ -132,19 +132,6 @@ class MinimumLevelTest extends SimulatedClusterTestBase
         .isNotNull();
   }
 
-  /** The older member still serves, and its clients need a leader that expires sessions. */
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2, 3})
-  void upgradedLeaderThatCannotServeYieldsToAnOlderVoter(int olderId) {
-    initialState = Optional.of(dataAt(9));
-    olderBuilds.put(olderId, 9);
-    startMembers();
-
-    simulation.runFor(20_000);
-
-    assertThat(leader()).isSameAs(simulation.member(olderId));
-  }
-
   /** The leader's state is that of a new cluster until it has replayed its log. */
   @Test
   void replayOfTheWholeLogDoesNotFinalizeAnUpgrade() {

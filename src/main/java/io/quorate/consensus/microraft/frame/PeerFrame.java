@@ -53,9 +53,7 @@ public sealed interface PeerFrame {
    *     there is none
    * @param delayNanos the time since that {@code Hello} was received
    */
-  record Echo(long sentNanos, long echoedNanos, long delayNanos) {
-    public static final Echo NONE = new Echo(0, 0, 0);
-  }
+  record Echo(long sentNanos, long echoedNanos, long delayNanos) {}
 
   /**
    * A MicroRaft message.

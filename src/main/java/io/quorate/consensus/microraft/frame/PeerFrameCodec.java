@@ -258,9 +258,6 @@ public final class PeerFrameCodec {
           members.add(OperationCodec.readEndpoint(in));
         }
         boolean responseRequested = in.readBoolean();
-        // The frames of older releases end early. A member must still join such a cluster, to find
-        // its format level and to name the remedy.
-        boolean legacyFormat = in.available() == 0;
         yield new PeerFrame.Hello(
             self,
             voters,
@@ -268,20 +265,17 @@ public final class PeerFrameCodec {
             initial,
             members,
             responseRequested,
-            legacyFormat
-                ? PeerFrame.Echo.NONE
-                : new PeerFrame.Echo(in.readLong(), in.readLong(), in.readLong()),
-            legacyFormat ? "" : in.readUTF(),
-            legacyFormat ? PeerFrame.Participation.MEMBER : readParticipation(in),
-            in.available() == 0 ? List.of() : AddressChange.readAll(in),
-            in.available() == 0 ? LogPosition.EMPTY : new LogPosition(in.readInt(), in.readLong()),
-            in.available() == 0 || in.readBoolean());
+            new PeerFrame.Echo(in.readLong(), in.readLong(), in.readLong()),
+            in.readUTF(),
+            readParticipation(in),
+            AddressChange.readAll(in),
+            new LogPosition(in.readInt(), in.readLong()),
+            in.readBoolean());
       }
       case 2 -> new PeerFrame.Raft(RaftMessageCodec.read(in, groupId), in.readLong());
       case 3 -> new PeerFrame.ProposeRequest(in.readLong(), readBytes(in));
       case 4 -> new PeerFrame.ProposeResponse(in.readLong(), readProposalResult(in));
-      case 5 ->
-          new PeerFrame.ReadIndexRequest(in.readLong(), in.available() == 0 ? 0 : in.readInt());
+      case 5 -> new PeerFrame.ReadIndexRequest(in.readLong(), in.readInt());
       case 6 -> new PeerFrame.ReadIndexResponse(in.readLong(), in.readLong(), in.readUTF());
       case 7 ->
           new PeerFrame.SnapshotData(in.readLong(), in.readLong(), in.readLong(), readBytes(in));

@@ -74,7 +74,10 @@ public final class PeerLink {
     try {
       decoded = PeerFrameCodec.decode(bytes, identity.clusterId());
     } catch (IOException | RuntimeException e) {
-      LOG.warn("Dropping a peer frame that cannot be decoded", e);
+      LOG.warn(
+          "Dropping a peer frame that cannot be decoded; check that no member runs a version"
+              + " before the last release",
+          e);
       return;
     }
     metrics.recordReceived(decoded.header().from(), bytes.remaining());

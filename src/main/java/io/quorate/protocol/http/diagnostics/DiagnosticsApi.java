@@ -123,11 +123,7 @@ interface DiagnosticsApi {
   @Schema(name = "OverloadedMember")
   record OverloadedMember(
       int id,
-      @Schema(
-              description =
-                  "Any of starting, cpu, connections and memory. Empty for a member of an earlier"
-                      + " release.")
-          List<String> causes) {}
+      @Schema(description = "Any of starting, cpu, connections and memory.") List<String> causes) {}
 
   @Api.Sample(
       name = "secure",

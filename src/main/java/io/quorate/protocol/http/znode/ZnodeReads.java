@@ -318,7 +318,7 @@ final class ZnodeReads {
           && target.parameter(SecretMasks.PARAMETER) == null
           && ZnodeViews.hasSecrets(readView, path, depth, caller)) {
         throw Problem.badArguments(
-                "%s contains secrets, which a copy would lose; add reveal=true to include them or reveal=false to mask them, or upgrade the CLI"
+                "%s contains secrets, which a copy would lose; add reveal=true to include them or reveal=false to mask them"
                     .formatted(path))
             .with("secret", true);
       }

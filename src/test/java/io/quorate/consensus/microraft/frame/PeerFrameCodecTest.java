@@ -23,12 +23,6 @@ class PeerFrameCodecTest {
   private static final PeerEndpoint PEER = new PeerEndpoint(2, 3, "host2:9641");
   private static final RaftModelFactory MODEL = new DefaultRaftModelFactory();
 
-  private static final int LOG_POSITION_BYTES = Integer.BYTES + Long.BYTES;
-
-  /** Length of the trailing {@code Hello} fields that the first builds neither write nor read. */
-  private static final int OPTIONAL_HELLO_BYTES =
-      24 + 2 + "west".length() + 2 + LOG_POSITION_BYTES + 1;
-
   private static final RaftGroupMembersView MEMBERS =
       MODEL
           .createRaftGroupMembersViewBuilder()
@@ -123,35 +117,10 @@ class PeerFrameCodecTest {
       byte[] encoded = encode(frame);
       for (int length = 0; length < encoded.length; length++) {
         byte[] truncated = Arrays.copyOf(encoded, length);
-        if (!optionalBytes(frame).contains(encoded.length - length)) {
-          assertThatThrownBy(() -> PeerFrameCodec.decode(truncated, ""))
-              .isInstanceOf(IOException.class);
-        }
+        assertThatThrownBy(() -> PeerFrameCodec.decode(truncated, ""))
+            .isInstanceOf(IOException.class);
       }
     }
-  }
-
-  /** Returns the numbers of bytes by which the frames of older releases are shorter. */
-  private static List<Integer> optionalBytes(PeerFrame frame) {
-    return switch (frame) {
-      case PeerFrame.Hello hello ->
-          List.of(OPTIONAL_HELLO_BYTES, 2 + LOG_POSITION_BYTES, 1 + LOG_POSITION_BYTES, 1);
-      case PeerFrame.ReadIndexRequest request -> List.of(Integer.BYTES);
-      default -> List.of();
-    };
-  }
-
-  @Test
-  void decodesLegacyHello() throws IOException {
-    byte[] encoded = encode(FRAMES.getFirst());
-    byte[] legacy = Arrays.copyOf(encoded, encoded.length - OPTIONAL_HELLO_BYTES);
-
-    PeerFrame.Hello hello = (PeerFrame.Hello) PeerFrameCodec.decode(legacy, "").frame();
-
-    assertThat(hello.responseRequested()).isTrue();
-    assertThat(hello.echo()).isEqualTo(PeerFrame.Echo.NONE);
-    assertThat(hello.logPosition()).isEqualTo(LogPosition.EMPTY);
-    assertThat(hello.mayBeVoter()).isTrue();
   }
 
   /**

@@ -43,7 +43,7 @@ class ClusterBootstrapTest {
             initial,
             List.of(),
             false,
-            PeerFrame.Echo.NONE,
+            new PeerFrame.Echo(0, 0, 0),
             "",
             PeerFrame.Participation.MEMBER,
             List.of(),

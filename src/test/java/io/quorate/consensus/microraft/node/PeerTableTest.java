@@ -38,7 +38,7 @@ class PeerTableTest {
         null,
         members,
         responseRequested,
-        PeerFrame.Echo.NONE,
+        new PeerFrame.Echo(0, 0, 0),
         "",
         PeerFrame.Participation.MEMBER,
         List.of(),

@@ -69,7 +69,7 @@ class RejoinRoutesTest {
         null,
         List.of(members),
         false,
-        Echo.NONE,
+        new Echo(0, 0, 0),
         "",
         Participation.MEMBER,
         List.of(),

@@ -45,8 +45,8 @@ class RoundTripTimesTest {
   }
 
   @Test
-  void estimateIsUnknownForLegacyPeer() {
-    member1.onHello(2, PeerFrame.Echo.NONE, 5 * MS);
+  void estimateIsUnknownUntilATimestampIsEchoed() {
+    member1.onHello(2, new PeerFrame.Echo(0, 0, 0), 5 * MS);
 
     assertThat(member1.estimateNanos(2)).isEqualTo(RoundTripTimes.UNKNOWN);
   }

@@ -167,7 +167,7 @@ class SessionHttpTest extends WebServerTestBase {
     await().untilAsserted(() -> assertThat(http().get("/znodes/silent").status()).isEqualTo(404));
     assertThat(http().get("/znodes/lively").status()).isEqualTo(200);
     assertThat(idle.http().send("PUT", "/sessions/" + idle.id, null).status()).isEqualTo(410);
-    await("the field, and the prefix by which the last release's doctor recognizes an expiry")
+    await()
         .untilAsserted(
             () ->
                 assertThat(http().get("/sessions").text())
