@@ -14,13 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.security.oauth2.core.OAuth2Error;
 import org.springframework.security.oauth2.jwt.BadJwtException;
 import org.springframework.security.oauth2.jwt.Jwt;
 import org.springframework.security.oauth2.jwt.JwtDecoder;
-import org.springframework.security.oauth2.jwt.JwtDecoderInitializationException;
 import org.springframework.security.oauth2.jwt.JwtException;
 import org.springframework.security.oauth2.jwt.JwtValidationException;
 import org.springframework.stereotype.Component;
@@ -153,21 +151,13 @@ public final class BearerTokens {
               .collect(Collectors.joining("; ")));
     } catch (BadJwtException e) {
       throw invalidToken(String.valueOf(e.getMessage()));
-    } catch (JwtException | JwtDecoderInitializationException e) {
+    } catch (JwtException e) {
       throw new Problem(
-              503, "CONNECTIONLOSS", "cannot fetch the token provider's signing keys: " + reason(e))
+              503,
+              "CONNECTIONLOSS",
+              "cannot fetch the token provider's signing keys: " + e.getMessage())
           .header("Retry-After", "5");
     }
-  }
-
-  /**
-   * Returns the failure's message. An initialization failure has the useful message in its cause.
-   */
-  private static @Nullable String reason(RuntimeException failure) {
-    Throwable cause = failure.getCause();
-    return failure instanceof JwtDecoderInitializationException && cause != null
-        ? cause.getMessage()
-        : failure.getMessage();
   }
 
   private Bearer toBearer(Jwt token) {

@@ -25,8 +25,8 @@ import org.springframework.security.oauth2.jwt.Jwt;
 import org.springframework.stereotype.Component;
 
 /**
- * The keys under {@code spring.security.oauth2.resourceserver.jwt} that Spring's decoder does not
- * apply by itself. Warns at startup of every key that has no effect. Immutable.
+ * The keys under {@code spring.security.oauth2.resourceserver.jwt}. Warns at startup of every key
+ * that has no effect. Immutable.
  */
 @Component
 final class JwtSettings {
@@ -67,14 +67,25 @@ final class JwtSettings {
     return value("issuer-uri");
   }
 
+  Optional<String> jwkSetUri() {
+    return value("jwk-set-uri");
+  }
+
+  Optional<String> publicKeyLocation() {
+    return value("public-key-location");
+  }
+
+  boolean fetchesKeys() {
+    return issuer().isPresent() || jwkSetUri().isPresent();
+  }
+
   /** Whether a key that enables bearer tokens is set. */
   boolean hasKeySource() {
-    return Stream.of("issuer-uri", "jwk-set-uri", "public-key-location")
-        .anyMatch(key -> !value(key).orElse("").isBlank());
+    return fetchesKeys() || publicKeyLocation().isPresent();
   }
 
   /** Without an audience, the decoder accepts the provider's tokens for every other service. */
-  void requireAudiences() {
+  List<String> requireAudiences() {
     List<String> audiences = list("audiences");
     if (audiences.isEmpty() || audiences.stream().anyMatch(String::isBlank)) {
       throw new InvalidConfigurationException(
@@ -83,6 +94,7 @@ final class JwtSettings {
           "the \"aud\" claim of the tokens for this cluster, such as quorate, so that tokens for"
               + " other services are rejected");
     }
+    return audiences;
   }
 
   String subjectClaim() {
@@ -150,14 +162,13 @@ final class JwtSettings {
   }
 
   private Optional<String> remedyIfIgnored(String key) {
-    boolean fetchesKeys = issuer().isPresent() || value("jwk-set-uri").isPresent();
     if (SUPPORTED_KEYS.stream().map(JwtSettings::canonical).noneMatch(key::equals)) {
       return Optional.of("the supported keys are " + String.join(", ", SUPPORTED_KEYS));
     }
-    if (fetchesKeys && key.equals(canonical("public-key-location"))) {
+    if (fetchesKeys() && key.equals(canonical("public-key-location"))) {
       return Optional.of("remove it, or remove issuer-uri and jwk-set-uri");
     }
-    return fetchesKeys || value("public-key-location").isPresent()
+    return hasKeySource()
         ? Optional.empty()
         : Optional.of("set issuer-uri to enable bearer tokens");
   }
@@ -169,7 +180,7 @@ final class JwtSettings {
 
   private Optional<String> value(String key) {
     return Optional.ofNullable(environment.getProperty(PREFIX + key))
-        .filter(text -> !text.isEmpty());
+        .filter(text -> !text.isBlank());
   }
 
   private List<String> list(String key) {

@@ -2,7 +2,6 @@ package io.quorate.protocol.http.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.mockito.Mockito.mock;
 
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.JWSHeader;
@@ -13,9 +12,12 @@ import com.nimbusds.jose.jwk.JWK;
 import com.nimbusds.jose.jwk.JWKMatcher;
 import com.nimbusds.jose.jwk.JWKSelector;
 import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jose.jwk.gen.OctetSequenceKeyGenerator;
+import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.PlainJWT;
 import com.nimbusds.jwt.SignedJWT;
 import io.quorate.cli.MockMember;
 import io.quorate.cli.MockMember.MockResponse;
@@ -23,21 +25,26 @@ import io.quorate.config.ConfigValues;
 import io.quorate.config.InvalidConfigurationException;
 import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.http.WebServer.OffsetClock;
-import java.net.SocketTimeoutException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Date;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.http.client.ClientHttpRequestExecution;
 import org.springframework.mock.env.MockEnvironment;
-import org.springframework.mock.http.client.MockClientHttpRequest;
 import org.springframework.security.oauth2.jwt.BadJwtException;
 import org.springframework.security.oauth2.jwt.Jwt;
 import org.springframework.security.oauth2.jwt.JwtDecoder;
-import org.springframework.security.oauth2.jwt.NimbusJwtDecoder;
+import org.springframework.security.oauth2.jwt.JwtValidationException;
 
 class TokenValidationTest {
   private final OffsetClock clock = new OffsetClock();
@@ -51,17 +58,31 @@ class TokenValidationTest {
     return new JwtSettings(environment);
   }
 
-  private JwtDecoder decoder(MockMember provider, String... properties) {
-    var builder = NimbusJwtDecoder.withJwkSetUri(provider.url());
-    new JwksFetcher(settings(properties), clock).customize(builder);
-    return builder.build();
+  private JwtDecoder decoder(MockMember provider, String... properties) throws Exception {
+    return decoder(
+        Stream.concat(Stream.of("jwk-set-uri=" + provider.url()), Stream.of(properties)));
+  }
+
+  private JwtDecoder decoder(Stream<String> properties) throws Exception {
+    String[] all =
+        Stream.concat(Stream.of("audiences=other,quorate"), properties).toArray(String[]::new);
+    return Objects.requireNonNull(
+        new TokenDecoderConfiguration().tokenDecoder(settings(all), clock));
+  }
+
+  private static JWTClaimsSet.Builder claims() {
+    return new JWTClaimsSet.Builder().subject("alice").audience("quorate");
   }
 
   private static String sign(JWK key, JWSAlgorithm algorithm) throws Exception {
+    return sign(key, algorithm, claims());
+  }
+
+  private static String sign(JWK key, JWSAlgorithm algorithm, JWTClaimsSet.Builder claims)
+      throws Exception {
     var token =
         new SignedJWT(
-            new JWSHeader.Builder(algorithm).keyID(key.getKeyID()).build(),
-            new JWTClaimsSet.Builder().subject("alice").build());
+            new JWSHeader.Builder(algorithm).keyID(key.getKeyID()).build(), claims.build());
     token.sign(new DefaultJWSSignerFactory().createJWSSigner(key, algorithm));
     return token.serialize();
   }
@@ -116,18 +137,49 @@ class TokenValidationTest {
   }
 
   @Test
-  void unresponsiveProviderBlocksOnlyTheFirstRequest() {
-    var fetcher = new JwksFetcher(settings(), mock());
-    var request = new MockClientHttpRequest();
-    ClientHttpRequestExecution provider =
-        (sent, body) -> {
-          throw new SocketTimeoutException();
-        };
+  void tokenNeedsTheIssuerAnAudienceAndItsValidityPeriod() throws Exception {
+    JWK key = new ECKeyGenerator(Curve.P_256).generate();
+    String issuer = "https://login.example";
+    try (var provider =
+        new MockMember(request -> MockResponse.of(200, new JWKSet(key).toString()))) {
+      JwtDecoder decoder = decoder(provider, "issuer-uri=" + issuer);
 
-    assertThatThrownBy(() -> fetcher.intercept(request, new byte[0], provider))
-        .isInstanceOf(SocketTimeoutException.class);
-    assertThatThrownBy(() -> fetcher.intercept(request, new byte[0], provider))
-        .hasMessageContaining("previous request");
+      assertThat(
+              decoder.decode(sign(key, JWSAlgorithm.ES256, claims().issuer(issuer))).getSubject())
+          .isEqualTo("alice");
+      for (JWTClaimsSet.Builder invalid :
+          List.of(
+              claims(),
+              claims().issuer(issuer + "/other"),
+              claims().issuer(issuer).audience("billing"),
+              claims().issuer(issuer).audience(List.of()),
+              claims().issuer(issuer).expirationTime(Date.from(Instant.ofEpochSecond(1_000))))) {
+        String token = sign(key, JWSAlgorithm.ES256, invalid);
+        assertThatThrownBy(() -> decoder.decode(token)).isInstanceOf(JwtValidationException.class);
+      }
+    }
+  }
+
+  @Test
+  void configuredKeyVerifiesOnlyItsOwnSignatures(@TempDir Path directory) throws Exception {
+    RSAKey key = new RSAKeyGenerator(2_048).keyID("any").generate();
+    String encoded = Base64.getMimeEncoder().encodeToString(key.toPublicKey().getEncoded());
+    Path file = directory.resolve("key.pem");
+    Files.writeString(
+        file, "-----BEGIN PUBLIC KEY-----\n" + encoded + "\n-----END PUBLIC KEY-----\n");
+
+    JwtDecoder decoder =
+        decoder(Stream.of("public-key-location=" + file.toUri(), "jws-algorithms=RS256,ES256"));
+
+    assertThat(decoder.decode(sign(key, JWSAlgorithm.RS256)).getSubject()).isEqualTo("alice");
+    for (String token :
+        List.of(
+            sign(key, JWSAlgorithm.RS512),
+            sign(new RSAKeyGenerator(2_048).generate(), JWSAlgorithm.RS256),
+            sign(new ECKeyGenerator(Curve.P_256).generate(), JWSAlgorithm.ES256),
+            new PlainJWT(claims().build()).serialize())) {
+      assertThatThrownBy(() -> decoder.decode(token)).isInstanceOf(BadJwtException.class);
+    }
   }
 
   @Test
@@ -172,8 +224,7 @@ class TokenValidationTest {
     for (String audiences : List.of("audience=misspelled", "audiences=", "audiences= ,")) {
       JwtSettings settings = settings(keySource + "=https://login.example", audiences);
 
-      assertThatThrownBy(
-              () -> new TokenDecoderConfiguration().tokenDecoder(mock(), settings, mock()))
+      assertThatThrownBy(() -> new TokenDecoderConfiguration().tokenDecoder(settings, clock))
           .isInstanceOf(InvalidConfigurationException.class)
           .hasMessageContaining("jwt.audiences");
     }
