@@ -53,6 +53,7 @@ final class TeamMetrics implements MeterBinder, AutoCloseable {
   private final Coordinator coordinator;
   private final QueueMonitor queues;
   private final Clock clock;
+  private final ScrapeLockingRegistry scrapes;
   private final ScheduledExecutorService updater =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().name("quorate-team-metrics").daemon().factory());
@@ -61,7 +62,8 @@ final class TeamMetrics implements MeterBinder, AutoCloseable {
   private TeamTotals totals = TeamTotals.NONE;
   private long expiryMs = Long.MIN_VALUE;
 
-  TeamMetrics(QuorateServer server) {
+  TeamMetrics(QuorateServer server, ScrapeLockingRegistry scrapes) {
+    this.scrapes = scrapes;
     coordinator = server.coordinator();
     queues = server.queues();
     clock = server.clock();
@@ -116,6 +118,12 @@ final class TeamMetrics implements MeterBinder, AutoCloseable {
       expireTotals();
       Set<String> teams = new HashSet<>();
       rules.all().forEach(set -> set.team().ifPresent(teams::add));
+      if (!teams.equals(gaugesByTeam.keySet())) {
+        scrapes.changeAtomically(() -> replaceTeams(teams));
+      }
+    }
+
+    private void replaceTeams(Set<String> teams) {
       gaugesByTeam.forEach(
           (team, gauges) -> {
             if (!teams.contains(team)) {

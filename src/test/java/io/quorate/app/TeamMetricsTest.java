@@ -3,9 +3,12 @@ package io.quorate.app;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.micrometer.core.instrument.Clock;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.search.Search;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
 import io.quorate.state.rules.Quota;
@@ -16,17 +19,21 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.testing.ManualTime;
 import io.quorate.testing.TestServer;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TeamMetricsTest {
   private static final Rule NO_QUOTA = Rule.of(Quota.NONE);
 
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
+  private final ScrapeLockingRegistry scrapes = new ScrapeLockingRegistry();
   private final ManualTime time = new ManualTime();
   private final TestServer member = TestServer.start(ClusterSettings.DEFAULT, time);
-  private final TeamMetrics metrics = new TeamMetrics(member.server);
+  private final TeamMetrics metrics = new TeamMetrics(member.server, scrapes);
 
   @AfterEach
   void stop() {
@@ -65,6 +72,33 @@ class TeamMetricsTest {
 
     await().until(() -> gaugesOf("new").size() == 4);
     assertThat(gaugesOf("old")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void scrapeSeesAllGaugesOfANewTeam(boolean selectsNames) throws Exception {
+    var prometheus = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT, scrapes, Clock.SYSTEM);
+    var scrape =
+        new FutureTask<>(
+            () -> selectsNames ? scrapes.scrape(name -> name.contains("team")) : scrapes.scrape());
+    var scraper = new Thread(scrape);
+    prometheus
+        .config()
+        .onMeterAdded(
+            meter -> {
+              if (meter.getId().getName().equals("quorate.team.queue.ready.items")) {
+                scraper.start();
+                await().until(() -> scrape.isDone() || scraper.getState() == Thread.State.WAITING);
+              }
+            });
+    setRule("/shop", NO_QUOTA.withTeam("shop"));
+
+    metrics.bindTo(prometheus);
+
+    await().until(scrape::isDone);
+    assertThat(scrape.get().stream().map(metric -> metric.getMetadata().getPrometheusName()))
+        .filteredOn(name -> name.startsWith("quorate_team_"))
+        .hasSize(4);
   }
 
   @Test
