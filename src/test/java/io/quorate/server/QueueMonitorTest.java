@@ -97,6 +97,18 @@ class QueueMonitorTest {
   }
 
   @Test
+  void formerDeadLetterQueueStallsOnceItsSourceHasAnother() {
+    queues.linkDeadLetterQueue("/jobs", "/failed");
+    queues.add("/failed");
+
+    queues.linkDeadLetterQueue("/jobs", "/rejected");
+    queues.add("/rejected");
+    queues.elapse(TEN_MINUTES_MS);
+
+    assertThat(conditions()).isEqualTo(Map.of("/failed", STALLED, "/rejected", DEAD_LETTERS));
+  }
+
+  @Test
   void itemThatIsWrittenAsAZnodeIsTracked() {
     queues.apply(
         new Command.Put(
