@@ -125,7 +125,7 @@ class StopAllUpgradeTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"LEVEL_0", "LEVEL_10"})
+  @EnumSource(names = {"LEVEL_0", "LEVEL_11"})
   void manualFinalizationStopsAtTheMinimumLevel(ClusterFixture fixture) throws Exception {
     unpack(fixture);
     settings.put("quorate.upgrade.finalize", "manual");

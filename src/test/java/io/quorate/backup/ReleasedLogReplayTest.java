@@ -3,7 +3,9 @@ package io.quorate.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.state.ProtectiveAcl;
+import io.quorate.state.RecipeZnodes;
 import io.quorate.state.State;
+import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
@@ -96,6 +98,32 @@ class ReleasedLogReplayTest {
     assertThat(replayed.find(ZPath.of("/log/" + "%".repeat(5_500)))).isNull();
     assertThat(znode(replayed, "/log/inbox").acl()).isNotEqualTo(Acl.OPEN);
     assertThat(znode(replayed, "/log/inbox/note").acl()).isEqualTo(Acl.OPEN);
+  }
+
+  /**
+   * Inherited ACLs beside an open lock, a lock in a full quota, kept versions beyond that quota, a
+   * requeued item, and a rejected lock request that has consumed its key.
+   */
+  @Test
+  void writesOfLevelTwelveReplayUnchanged() throws IOException {
+    State replayed = replay("70d4f9f8a", 12);
+
+    assertThat(replayed.history().size()).as("replayed writes").isGreaterThan(100);
+    Acl folder = znode(replayed, "/log/inbox").acl();
+    assertThat(List.of("note", "drafts", "drafts/letter", "unread"))
+        .allSatisfy(
+            name -> assertThat(znode(replayed, "/log/inbox/" + name).acl()).isEqualTo(folder));
+    assertThat(znode(replayed, "/log/inbox/sorting").acl()).isEqualTo(Acl.OPEN);
+    assertThat(znode(replayed, "/log/hits").contentType()).contains(RecipeZnodes.COUNTER_MARKER);
+    assertThat(znode(replayed, "/log/team/leader").numChildren()).isEqualTo(1);
+    assertThat(replayed.find(ZPath.of("/log/team/excess"))).isNull();
+    assertThat(znode(replayed, "/log/retried/ready").numChildren()).isEqualTo(2);
+    assertThat(znode(replayed, "/log/released").numChildren()).isZero();
+    assertThat(replayed.policies().at(ZPath.of("/log/checked"))).isNotNull();
+    assertThat(replayed.kept().purges()).hasSize(2);
+    assertThat(replayed.kept().znodes().keptBytes(KeptVersions.rangesOf(ZPath.of("/log/team"))))
+        .as("more than the quota")
+        .isGreaterThan(1_500);
   }
 
   private static State replay(String release, int level) throws IOException {

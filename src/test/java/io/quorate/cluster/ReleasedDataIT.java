@@ -52,6 +52,7 @@ class ReleasedDataIT {
   private static final String LEVEL_9_RELEASE = "9cb5cd70";
   private static final String LEVEL_10_RELEASE = "6df058be";
   private static final String LEVEL_11_RELEASE = "8ac48094";
+  private static final String LEVEL_12_RELEASE = "70d4f9f8a";
   private static final String WITH_ACLS = "&include=data,stat,acl";
   private static final List<String> ITEM_FOLDERS = List.of("ready", "taken", "delayed");
 
@@ -269,7 +270,7 @@ class ReleasedDataIT {
   @Test
   void restrictionsOfLevelElevenHoldBeforeAndAfterFinalization(@TempDir Path dir) throws Exception {
     open(LEVEL_11_RELEASE, dir, WITH_ACLS, "--quorate.upgrade.finalize=manual");
-    assertThat(formatLevel(get("/cluster"))).isEqualTo(11);
+    assertThat(formatLevel(get("/cluster"))).isEqualTo(FormatLevel.MIN_SERVING);
 
     assertRestrictionsHold("checkpoint");
     assertRestrictionsHold("log");
@@ -299,6 +300,41 @@ class ReleasedDataIT {
         .isEqualTo("for all to read");
   }
 
+  /** The same requests were sent below {@code /checkpoint} and {@code /log}. */
+  @Test
+  void teamDataOfLevelTwelveHoldsBeforeAndAfterFinalization(@TempDir Path dir) throws Exception {
+    open(LEVEL_12_RELEASE, dir, WITH_ACLS, "--quorate.upgrade.finalize=manual");
+    assertThat(formatLevel(get("/cluster"))).isEqualTo(12);
+
+    assertTeamDataHolds("checkpoint", "3");
+    assertTeamDataHolds("log", "4");
+    await().until(() -> formatLevel(send("POST", "/cluster/upgrade", "")) == FormatLevel.NEWEST);
+    assertTeamDataHolds("checkpoint", "3");
+    assertTeamDataHolds("log", "4");
+
+    assertSequencedRetriesChangeNothing("checkpoint", "1");
+    assertSequencedRetriesChangeNothing("log", "2");
+    assertThat(send("POST", "/queues/log/retried?take=1", "").body()).contains("once more");
+    assertThat(member.output()).doesNotContain("ERROR");
+  }
+
+  private void assertTeamDataHolds(String root, String client) throws Exception {
+    String znodes = "/znodes/" + root;
+    String lock = "/locks/" + root;
+    String ttl = "{\"ttl\": \"1h\"}"; // byte for byte that of the first attempt
+
+    for (String inherited : List.of("/inbox/note", "/inbox/drafts/letter", "/inbox/unread")) {
+      assertThat(get(znodes + inherited).statusCode()).as(inherited).isEqualTo(401);
+    }
+    assertThat(send("PUT", znodes + "/team/excess", "x").body()).contains("QUOTAEXCEEDED");
+    assertThat(get(lock + "/team/leader").body()).as("in the quota's reserve").contains("fence");
+    assertThat(send("POST", lock + "/released", ttl, sequencedKey(client, 1, "")).body())
+        .as("a retry of a rejected request, although the lock is free by now")
+        .contains("LOCKED");
+    assertThat(send("PUT", znodes + "/checked/a?parents=true", "denied").statusCode())
+        .isEqualTo(401);
+  }
+
   /** The client's write 3 has acknowledged write 1, but not write 2. */
   private void assertSequencedRetriesChangeNothing(String root, String client) throws Exception {
     String counter = "/counters/" + root + "/sequenced";
@@ -312,7 +348,14 @@ class ReleasedDataIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {LEVEL_8_RELEASE, LEVEL_9_RELEASE, LEVEL_10_RELEASE, LEVEL_11_RELEASE})
+  @ValueSource(
+      strings = {
+        LEVEL_8_RELEASE,
+        LEVEL_9_RELEASE,
+        LEVEL_10_RELEASE,
+        LEVEL_11_RELEASE,
+        LEVEL_12_RELEASE
+      })
   void clusterFromInitKeepsItsGrantsAndGetsNewClients(String release, @TempDir Path dir)
       throws Exception {
     Path directory = Releases.unpack(Releases.fixture(release), "init", dir);

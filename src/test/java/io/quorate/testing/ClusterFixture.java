@@ -6,6 +6,7 @@ import io.quorate.state.State;
 import io.quorate.state.mvcc.KeyCursor;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.KeyValue;
+import io.quorate.state.rules.Quota;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.RuleSet;
@@ -42,7 +43,8 @@ public enum ClusterFixture {
   LEVEL_8("04f29699", 8),
   LEVEL_9("9cb5cd70", 9),
   LEVEL_10("6df058be", 10),
-  LEVEL_11("8ac48094", 11);
+  LEVEL_11("8ac48094", 11),
+  LEVEL_12("70d4f9f8a", 12);
 
   private static final JsonMapper JSON = new JsonMapper();
   private static final Map<String, Integer> PERMISSIONS =
@@ -62,7 +64,7 @@ public enum ClusterFixture {
   private record RecordedKey(
       Bytes key, Bytes value, long createRevision, long modRevision, long version, long lease) {}
 
-  private record RecordedRule(JsonNode schema, int keepVersions) {}
+  private record RecordedRule(JsonNode schema, int keepVersions, Quota quota, String team) {}
 
   ClusterFixture(String commit, int level) {
     this.commit = commit;
@@ -202,11 +204,20 @@ public enum ClusterFixture {
 
   private static RecordedRule rule(Rule rule) {
     return new RecordedRule(
-        JSON.readTree(Objects.requireNonNull(rule.schema())), rule.keepVersions());
+        JSON.readTree(Objects.requireNonNullElse(rule.schema(), "")),
+        rule.keepVersions(),
+        rule.quota(),
+        Objects.requireNonNullElse(rule.team(), ""));
   }
 
   private static RecordedRule rule(JsonNode rule) {
-    return new RecordedRule(rule.required("schema"), rule.path("keepVersions").asInt(0));
+    return new RecordedRule(
+        rule.path("schema"),
+        rule.path("keepVersions").asInt(0),
+        new Quota(
+            rule.path("maxCount").asLong(Quota.UNLIMITED),
+            rule.path("maxBytes").asLong(Quota.UNLIMITED)),
+        rule.path("team").asString(""));
   }
 
   /** Parses the entries of an ACL or the grants of a policy. */
