@@ -173,7 +173,7 @@ public final class Clients {
     Submission.IdempotencyKey key = submission.idempotencyKey();
     long session = submission.author().sessionId();
     if (KeyedLockWorkload.owns(submission)) {
-      keyedLock.onOwnCommand(submission, outcome, level);
+      keyedLock.onOwnCommand(submission, outcome);
     } else if (ForeignLockWorkload.owns(submission)) {
       foreignLock.onOwnCommand(submission, outcome);
     } else if (SequencedKeyWorkload.owns(submission)) {

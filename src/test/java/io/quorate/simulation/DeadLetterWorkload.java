@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
@@ -26,10 +25,10 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Lets every item of a queue fail, while the ACLs and rules change, across the finalization. A dead
- * letter of a private queue must make the dead-letter queue private. A secret item must wait for as
- * long as the dead-letter queue would unmask it, and no longer. Overlapping requeues must move each
- * dead letter once.
+ * Lets every item of a queue fail, while the ACLs and rules change. A dead letter of a private
+ * queue must make the dead-letter queue private. A secret item must wait for as long as the
+ * dead-letter queue would unmask it, and no longer. Overlapping requeues must move each dead letter
+ * once.
  */
 final class DeadLetterWorkload implements Workload {
   private static final ZPath QUEUE = ZPath.of("/failing");
@@ -49,7 +48,6 @@ final class DeadLetterWorkload implements Workload {
   private final Set<RuleScope> secrets = new HashSet<>();
   private Access queue = Access.ABSENT;
   private Access dead = Access.ABSENT;
-  private int level;
   private long zxid;
 
   /** The zxid since which each dead letter has been ready, by its name. */
@@ -83,10 +81,7 @@ final class DeadLetterWorkload implements Workload {
                   QUEUE, requests.oneIn(3) ? Acl.OPEN : Acl.CREATOR, Precondition.NONE);
           case 2 -> new Command.SetAcl(DEAD, Acl.OPEN, Precondition.NONE);
           case 3, 4, 5 -> new Command.AddItem(QUEUE, Bytes.utf8("job"), null, 0, 0);
-          case 6 ->
-              level >= FormatLevel.REQUEUE
-                  ? new Command.Requeue(DEAD, QUEUE, List.copyOf(deadLetters.keySet()), zxid)
-                  : new Command.TakeItems(QUEUE, 1, 100);
+          case 6 -> new Command.Requeue(DEAD, QUEUE, List.copyOf(deadLetters.keySet()), zxid);
           default -> new Command.TakeItems(QUEUE, 1, 100);
         };
     DefaultAcl acl = requests.oneIn(2) ? DefaultAcl.CREATOR : DefaultAcl.OPEN;
@@ -96,9 +91,6 @@ final class DeadLetterWorkload implements Workload {
   @Override
   public void onCommand(Submission submission, Outcome outcome) {
     Command command = submission.command();
-    if (command instanceof Command.RaiseLevel raise) {
-      level = Math.max(level, raise.level());
-    }
     if (command instanceof Command.SetRules set && !outcome.isRejection()) {
       secrets.add(set.scope());
     } else if (command instanceof Command.RemoveRules remove && !outcome.isRejection()) {
@@ -153,20 +145,18 @@ final class DeadLetterWorkload implements Workload {
   }
 
   private boolean wouldUnmask() {
-    return level >= FormatLevel.PRIVATE_QUEUES
-        && secrets.contains(QUEUE_RULES)
-        && !secrets.contains(DEAD_RULES);
+    return secrets.contains(QUEUE_RULES) && !secrets.contains(DEAD_RULES);
   }
 
   private void onUsed(Author author) {
     if (queue == Access.ABSENT) {
       boolean isCreator = author.defaultAcl() == DefaultAcl.CREATOR;
-      queue = isCreator && level >= FormatLevel.PRIVATE_QUEUES ? Access.PRIVATE : Access.OPEN;
+      queue = isCreator ? Access.PRIVATE : Access.OPEN;
     }
   }
 
   private void onDeadLetterQueueUsed() {
-    if (queue == Access.PRIVATE && level >= FormatLevel.PRIVATE_QUEUES) {
+    if (queue == Access.PRIVATE) {
       dead = Access.PRIVATE;
     } else if (dead == Access.ABSENT) {
       dead = Access.OPEN;
@@ -175,7 +165,6 @@ final class DeadLetterWorkload implements Workload {
 
   @Override
   public void onEntry(State after) {
-    level = after.level();
     zxid = after.zxid();
     assertThat(ItemQueue.count(after.tree(), ItemQueue.readyFolder(DEAD)))
         .as("dead letters")

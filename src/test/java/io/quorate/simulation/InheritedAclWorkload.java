@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
 import io.quorate.state.RecipeZnodes;
@@ -22,9 +21,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Creates values, parents and a counter in a folder that is sometimes private. The level at which a
- * write is applied decides whether it inherits the ACL, whatever level its member had seen. It also
- * decides whether a count marks its znode, which a put undoes.
+ * Creates values, parents and a counter in a folder that is sometimes private. A count marks its
+ * znode, which a put undoes.
  */
 final class InheritedAclWorkload implements Workload {
   private static final ZPath FOLDER = ZPath.of("/inheriting");
@@ -39,7 +37,6 @@ final class InheritedAclWorkload implements Workload {
   private final Requests requests;
   private final Map<ZPath, Boolean> isPrivateByPath = new TreeMap<>();
   private boolean isCounterMarked;
-  private int level;
 
   InheritedAclWorkload(Requests requests) {
     this.requests = requests;
@@ -82,9 +79,7 @@ final class InheritedAclWorkload implements Workload {
   @Override
   public void onCommand(Submission submission, Outcome outcome) {
     Command command = submission.command();
-    if (command instanceof Command.RaiseLevel raise) {
-      level = Math.max(level, raise.level());
-    } else if (command.path() instanceof ZPath path && path.isWithin(FOLDER)) {
+    if (command.path() instanceof ZPath path && path.isWithin(FOLDER)) {
       boolean missesFolder = command instanceof Command.DeleteTree && isPrivateByPath.isEmpty();
       Requests.checkError(command, outcome, missesFolder ? ErrorCode.NONODE : null);
       apply(command);
@@ -102,7 +97,7 @@ final class InheritedAclWorkload implements Workload {
       }
       case Command.Count count -> {
         create(COUNTER, true);
-        isCounterMarked = level >= FormatLevel.MARKED_COUNTERS;
+        isCounterMarked = true;
       }
       default -> throw new AssertionError("unexpected command " + command);
     }
@@ -112,8 +107,7 @@ final class InheritedAclWorkload implements Workload {
     if (!path.isRoot()) {
       create(path.parent(), true);
       boolean isFolderPrivate = isPrivateByPath.getOrDefault(path.parent(), false);
-      isPrivateByPath.putIfAbsent(
-          path, inherits && isFolderPrivate && level >= FormatLevel.INHERITED_ACLS);
+      isPrivateByPath.putIfAbsent(path, inherits && isFolderPrivate);
     }
   }
 

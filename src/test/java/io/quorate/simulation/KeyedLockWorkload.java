@@ -95,7 +95,7 @@ final class KeyedLockWorkload implements Workload {
         : "qseq1.%024x.%x..%016x".formatted(0, sent.size(), 0);
   }
 
-  void onOwnCommand(Submission submission, Outcome outcome, int level) {
+  void onOwnCommand(Submission submission, Outcome outcome) {
     long session = submission.author().sessionId();
     queue.removeIf(waiter -> !sessions.exists(waiter.session));
     Submission.IdempotencyKey key = submission.idempotencyKey();
@@ -108,7 +108,7 @@ final class KeyedLockWorkload implements Workload {
           .as("error of a rejected try's duplicate")
           .isEqualTo(sessions.exists(session) ? ErrorCode.LOCKED : ErrorCode.SESSIONEXPIRED);
     } else if (outcome instanceof Outcome.Rejected rejection) {
-      if (rejection.code() == ErrorCode.LOCKED && isConsumedAtOnce(key, level)) {
+      if (rejection.code() == ErrorCode.LOCKED && isConsumedAtOnce(key)) {
         rejected.add(key);
       }
     } else {
@@ -118,7 +118,7 @@ final class KeyedLockWorkload implements Workload {
       assertThat(queued.contains(key) && outcome instanceof Outcome.Updated)
           .as("a waiter's duplicate writes")
           .isFalse();
-      if (queue.getFirst().session != session && !isConsumedAtOnce(key, level)) {
+      if (queue.getFirst().session != session && !isConsumedAtOnce(key)) {
         queued.add(key);
       } else {
         grants.put(
@@ -130,8 +130,8 @@ final class KeyedLockWorkload implements Workload {
     }
   }
 
-  private static boolean isConsumedAtOnce(Submission.IdempotencyKey key, int level) {
-    return level >= 12 && key.key().startsWith("qseq1.");
+  private static boolean isConsumedAtOnce(Submission.IdempotencyKey key) {
+    return key.key().startsWith("qseq1.");
   }
 
   private void checkReplay(Waiter granted, Outcome outcome) {

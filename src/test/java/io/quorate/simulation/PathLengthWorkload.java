@@ -2,7 +2,6 @@ package io.quorate.simulation;
 
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
 import io.quorate.state.Submission;
@@ -12,13 +11,12 @@ import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import java.util.List;
 
-/** Creates and deletes znodes at and above the limit on paths, before and after its level. */
+/** Creates and deletes znodes at and above the limit on paths. */
 final class PathLengthWorkload implements Workload {
   private static final ZPath FOLDER = ZPath.of("/long");
   private static final int MAX_PATH_CHARS = 16_384;
 
   private final Requests requests;
-  private int level;
 
   PathLengthWorkload(Requests requests) {
     this.requests = requests;
@@ -41,12 +39,9 @@ final class PathLengthWorkload implements Workload {
   public void onCommand(Submission submission, Outcome outcome) {
     Command command = submission.command();
     List<Command.Op> ops = ZnodeWorkload.opsWithin(FOLDER, command);
-    if (command instanceof Command.RaiseLevel raise) {
-      level = Math.max(level, raise.level());
-    } else if (!ops.isEmpty()) {
+    if (!ops.isEmpty()) {
       boolean isTooLong = ops.getLast().path().toString().length() > MAX_PATH_CHARS;
-      boolean isRejected = isTooLong && level >= FormatLevel.PATH_LENGTH_LIMIT;
-      Requests.checkError(command, outcome, isRejected ? ErrorCode.BADARGUMENTS : null);
+      Requests.checkError(command, outcome, isTooLong ? ErrorCode.BADARGUMENTS : null);
     }
   }
 }

@@ -6,7 +6,6 @@ import io.quorate.server.recipes.RecipeService;
 import io.quorate.simulation.RecipeTree.Content;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
-import io.quorate.state.FormatLevel;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
@@ -63,11 +62,10 @@ final class QueueWorkload implements Workload {
     if (requests.oneIn(2)) {
       deadLetters.act(node);
     }
-    int level = node.server().coordinator().state().level();
     boolean isImported = queue.equals(IMPORTED_QUEUE);
-    if (isImported && payloads.isEmpty() && level >= FormatLevel.UNIQUE_ITEM_NAMES) {
+    if (isImported && payloads.isEmpty()) {
       importItem(node);
-    } else if (!isImported && level >= FormatLevel.RECIPE_ZNODES && requests.oneIn(20)) {
+    } else if (!isImported && requests.oneIn(20)) {
       requests.write(node, Author.ANYONE, new Command.SetQueue(queue, 0, null, MAX_ITEMS));
     } else if (requests.oneIn(3)) {
       requests.write(

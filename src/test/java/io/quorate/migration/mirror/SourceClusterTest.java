@@ -49,7 +49,7 @@ class SourceClusterTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"{}", "{\"formatLevel\":10}"})
+  @ValueSource(strings = {"{}", "{\"formatLevel\":11}"})
   void sourceOfAnEarlierReleaseIsRejectedWithTheRemedy(String cluster) throws IOException {
     try (var source = new FixedSource(200, "/cluster", 200, cluster)) {
       assertThatThrownBy(source.client()::head)
