@@ -73,6 +73,18 @@ put /cli/queue first
 put /cli/queue second
 take /cli/queue --lease 1h --wait 5s
 done /cli/queue $taken
+put /cli/retries third
+requeue /cli/queue /cli/retries
+query "SELECT path, '=' AS formula FROM znodes WHERE path = '/cli/size'" -o csv
+plan files /cli/unapplied --exit-code
+plan --setup teams.yaml --exit-code
+apply --setup teams.yaml --yes
+export --setup /cli/teams
+rule /cli/teams/shop --team sales
+policy --who ip:192.0.2.1
+policy /cli/teams --revoke ip:192.0.2.1
+policy /cli/teams --revoke ip:192.0.2.1 --recursive
+apply --setup teams.yaml --delete --yes
 """
 
 # Their output describes the member, or prints a response whose fields the generated requests compare.
@@ -88,6 +100,20 @@ cluster --wait 30s
 top
 doctor
 backup quorate.backup
+restore /cli/app --from-backup quorate.backup --dry-run
+delete /cli/app/colour
+restore /cli/app --from-backup quorate.backup --yes
+get /cli/app/colour
+"""
+
+SETUP = """
+/cli/teams:
+  grants: {"world:anyone": [all], "ip:192.0.2.1": [read]}
+/cli/teams/shop:
+  grants: {"ip:192.0.2.1": [write]}
+  rules: [{team: shop, maxBytes: 1MB}]
+/cli/teams/shop/orders:
+  queue: {maxAttempts: 5, dead: /cli/teams/shop/failed}
 """
 
 
@@ -104,6 +130,7 @@ def record(release: Path, member: Member) -> dict[str, Any]:
         Path(home, "files").mkdir()
         Path(home, "files/port").write_text("80")
         Path(home, "files/.env").write_text("A=1")
+        Path(home, "teams.yaml").write_text(SETUP)
         class_cache = ["-XX:+AutoCreateSharedArchive", f"-XX:SharedArchiveFile={home}/cli.jsa", "-Xlog:disable"]
         cli = [*JAVA, *class_cache, f"-Duser.home={home}", "-jar", str(release / "quorate.jar")]
         for line in filter(None, (COMMANDS + STATUS_ONLY).splitlines()):

@@ -8,7 +8,8 @@ import multiprocessing
 import os
 import shutil
 import sys
-from collections.abc import Iterator
+import time
+from collections.abc import Callable, Iterator
 from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 from typing import Any
@@ -37,18 +38,26 @@ PHASES = ("release", *breaks.PHASES)
 Results = dict[str, dict[str, Any]]
 
 
+def run_timed(name: str, part: Callable[..., Any], *arguments: Any) -> Any:
+    """Prints the time of a part. Its CPU time includes the child processes that have exited."""
+    started, cpu_s = time.monotonic(), sum(os.times()[:4])
+    result = part(*arguments)
+    print(f"{name}: elapsed={time.monotonic() - started:.0f}s, cpu={sum(os.times()[:4]) - cpu_s:.0f}s", flush=True)
+    return result
+
+
 def main(release: Path, jar: Path, output: Path, parts: list[str]) -> bool:
     results: dict[str, Results] = {phase: {} for phase in PHASES}
     closed = spring = None
     # A forked process would take the same ports as its parent.
     with ProcessPoolExecutor(len(PHASES) + 2, multiprocessing.get_context("spawn")) as pool:
         if "closed" in parts:
-            closed = pool.submit(closed_cluster.record, release, jar, output / "closed")
+            closed = pool.submit(run_timed, "closed", closed_cluster.record, release, jar, output / "closed")
         if "spring" in parts:
-            spring = pool.submit(spring_example.check, release, jar, output / "spring")
+            spring = pool.submit(run_timed, "spring", spring_example.check, release, jar, output / "spring")
         if OPEN_PARTS.keys() & parts:
-            level = prepare(release, output, parts)
-            runs = {phase: pool.submit(record, release, jar, output / phase, parts, level) for phase in PHASES}
+            level = run_timed("preparation", prepare, release, output, parts)
+            runs = {p: pool.submit(run_timed, p, record, release, jar, output / p, parts, level) for p in PHASES}
             results = {phase: run.result() for phase, run in runs.items()}
     for phase, cases in closed.result().items() if closed else ():
         results[phase]["closed"] = cases
@@ -83,7 +92,7 @@ def record(release: Path, jar: Path, data: Path, parts: list[str], level: int) -
         for name, part in OPEN_PARTS.items():
             if name in parts:
                 member.connection.close()  # the member may have closed it as idle
-                results[name] = part(release, member)
+                results[name] = run_timed(f"{data.name} {name}", part, release, member)
         if "requests" in parts:
             results["requests"] |= rare_responses.record(member)
             results["requests"]["open metrics"] = metrics.record(member)

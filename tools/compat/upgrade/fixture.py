@@ -21,7 +21,7 @@ LIFETIME_CHANGES = {
 
 
 def kind(request: Request) -> str:
-    return resource(request.method, request.route).split("/")[1]
+    return resource(request.method, request.route).split("/")[1].replace("queue-items", "queues")
 
 
 def targets(view: Request) -> list[str]:
@@ -167,6 +167,11 @@ class Fixture:
     def holding(self) -> str:
         path = f"/{self.name}-lock"
         return f"{path}@{self.member.require('POST', '/locks' + path, {}, self.session_header).json()['fence']}"
+
+    @cached_property
+    def other_queue(self) -> str:
+        self.member.require("POST", f"/queues/{self.name}/other", "other")
+        return f"/{self.name}/other"
 
     @cached_property
     def page(self) -> str:

@@ -130,6 +130,7 @@ class ReleasedLibrariesCheck {
           for (int id = 1; id <= cluster.size(); id++) {
             int member = id;
             await().until(() -> formatLevel(member), level -> level == FormatLevel.NEWEST);
+            assertIsClosed(member);
           }
         });
 
@@ -166,6 +167,7 @@ class ReleasedLibrariesCheck {
       cluster.member(id).terminate(Waits.TIMEOUT);
       cluster.start(id).awaitReady();
       assertThat(formatLevel(id)).isEqualTo(releasedLevel);
+      assertIsClosed(id);
     }
     await("the level that each member supports")
         .untilAsserted(
@@ -174,6 +176,12 @@ class ReleasedLibrariesCheck {
                     .hasSize(cluster.size())
                     .extracting(member -> member.path("formatLevel").asInt(0))
                     .containsOnly(supportedLevel));
+  }
+
+  /** A certificate of the cluster's CA gives no access without a grant. */
+  private static void assertIsClosed(int member) throws IOException, InterruptedException {
+    var response = cluster.send(cluster.stranger(), member, "GET", "/znodes/" + LOADS, "");
+    assertThat(response.statusCode()).as(response::body).isEqualTo(403);
   }
 
   /** All scenarios take minutes, so only the weekly run has them before the finalization too. */
