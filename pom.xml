@@ -26,13 +26,14 @@
     <java.version>21</java.version>
     <!-- Surefire (*Test) and Failsafe (*IT) both read the next 3 properties. The profile "campaigns" runs every test. -->
     <excludedGroups>campaign</excludedGroups>
-    <!-- Tests also wait for I/O and timers, so 2 cores serve 4 JVMs. Each needs up to 4 GB with its members. -->
-    <forkCount>4</forkCount>
+    <!-- Tests also wait for I/O and timers, so 2 cores serve 3 JVMs. Each needs up to 4 GB with its members. -->
+    <forkCount>3</forkCount>
     <!-- ZooKeeper's server, which tests compare with, reads enforceQuota when its class is loaded. -->
     <argLine>${testJvmTuning} -Xmx2g -ea -da:org.h2... -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED --add-opens=java.base/sun.nio.fs=ALL-UNNAMED ${openJavacForTools} -Dzookeeper.enforceQuota=true -Dquorate.campaigns=${campaigns} -Dquorate.test-logs=target/test-logs</argLine>
     <!-- C2 and a concurrent GC double the CPU time of a short test. Without C2, the code cache would default to 48 MB,
-         and filling it triggers full GCs. -->
-    <testJvmTuning>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=512m</testJvmTuning>
+         and filling it triggers full GCs, as do a growing heap and metaspace. Only Linux knows the option for huge pages.
+         The members that tests start verify the bytecode. tools/test reads this property. -->
+    <testJvmTuning>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=512m -Xms1g -XX:NewSize=512m -XX:MetaspaceSize=512m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Dspring.backgroundpreinitializer.ignore=true</testJvmTuning>
     <campaigns>false</campaigns>
     <!-- The baseline of japicmp, the upgrade gate and the drill. tools/lib/build-release reads it. -->
     <lastRelease>70d4f9f8a</lastRelease>
@@ -995,8 +996,6 @@
         <excludedGroups>exclusive</excludedGroups>
         <campaigns>true</campaigns>
         <errorprone.severity>-Xep:NullAway:ERROR</errorprone.severity>
-        <!-- Most campaigns also start 3 members. -->
-        <forkCount>3</forkCount>
       </properties>
       <build>
         <plugins>

@@ -49,6 +49,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.catalina.startup.Tomcat;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ApplicationContextFactory;
+import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -163,9 +164,14 @@ public final class WebServer implements AutoCloseable {
     args.add("--management.endpoint.health.group.readiness.include=readinessState");
     args.add("--server.port=0");
     args.add("--logging.level.root=warn");
+    // No condition of a bean depends on Quorate's own keys.
+    List<String> springOptions =
+        args.stream().filter(arg -> !arg.startsWith("--quorate.")).toList();
     var context =
         new SpringApplicationBuilder(Wiring.class)
-            .contextFactory(ApplicationContextFactory.of(CachingWebContext::new))
+            .contextFactory(
+                ApplicationContextFactory.of(() -> new CachingWebContext(springOptions)))
+            .lazyInitialization(true)
             .initializers(beans)
             .run(args.toArray(String[]::new));
     var server = new WebServer(member, context);
@@ -272,6 +278,12 @@ public final class WebServer implements AutoCloseable {
         "io.quorate.migration.mirror"
       })
   static class Wiring {
+    /** The libraries' beans are created on first use, because most tests use few of them. */
+    @Bean
+    static LazyInitializationExcludeFilter eagerBeans() {
+      return (name, definition, type) -> type.getName().startsWith("io.quorate.");
+    }
+
     @Bean(destroyMethod = "")
     QuorateServer server() {
       return java.util.Objects.requireNonNull(startingMember).server;
