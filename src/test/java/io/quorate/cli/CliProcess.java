@@ -3,11 +3,11 @@ package io.quorate.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.testing.ChildJvm;
 import io.quorate.testing.Waits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -17,9 +17,7 @@ final class CliProcess implements AutoCloseable {
   private final Path log;
 
   CliProcess(Path logDirectory, String servers, String... arguments) throws IOException {
-    var line = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
-    line.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
-    line.addAll(List.of("-cp", System.getProperty("java.class.path"), CliTest.class.getName()));
+    List<String> line = ChildJvm.command(CliTest.class);
     line.addAll(List.of(arguments));
     log = Files.createTempFile(logDirectory, "output", ".log");
     var builder = new ProcessBuilder(line);

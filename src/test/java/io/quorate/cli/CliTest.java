@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.quorate.cli.client.CliException;
 import io.quorate.protocol.http.RawHttpClient;
+import io.quorate.testing.ChildJvm;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
 import java.io.ByteArrayInputStream;
@@ -366,9 +367,7 @@ public class CliTest extends CliTestBase {
   }
 
   private static Process start(String... arguments) throws IOException {
-    var line = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
-    line.addAll(List.of("-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path")));
-    line.add(CliTest.class.getName());
+    List<String> line = ChildJvm.command(CliTest.class);
     line.addAll(List.of(arguments));
     return new ProcessBuilder(line).redirectErrorStream(true).start();
   }

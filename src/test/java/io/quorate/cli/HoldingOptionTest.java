@@ -2,6 +2,7 @@ package io.quorate.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.testing.ChildJvm;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -97,9 +98,7 @@ class HoldingOptionTest extends RecipeTestBase {
   }
 
   private static List<String> cli(String... arguments) {
-    var line = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
-    line.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
-    line.addAll(List.of("-cp", System.getProperty("java.class.path"), CliTest.class.getName()));
+    List<String> line = ChildJvm.command(CliTest.class);
     line.addAll(List.of(arguments));
     return line;
   }

@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.quorate.cli.MockMember.MockResponse;
 import io.quorate.cli.client.CliException;
 import io.quorate.protocol.http.RawHttpClient;
+import io.quorate.testing.ChildJvm;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
 import io.quorate.testing.Waits;
@@ -273,15 +274,16 @@ class LockCommandsTest extends CliTestBase {
   @Tag("campaign")
   void skippedPeriodicJobIsReportedExceptUnderCron() throws Exception {
     run("lock", "/jobs/mail", "--every=12h", "true");
-    String java = System.getProperty("java.home") + "/bin/java";
     Path cron = dir.resolve("cron");
     Files.writeString(cron, "#!/bin/sh\n\"$@\"\nexit $?\n");
     assertThat(cron.toFile().setExecutable(true)).isTrue();
 
     for (boolean underCron : new boolean[] {false, true}) {
-      var line = new ArrayList<>(underCron ? List.of(cron.toString(), java) : List.of(java));
-      line.addAll(List.of("-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path")));
-      line.addAll(List.of(LockCommandsTest.class.getName(), "lock", "/jobs/mail", "--every=12h"));
+      List<String> line = ChildJvm.command(LockCommandsTest.class);
+      if (underCron) {
+        line.addFirst(cron.toString());
+      }
+      line.addAll(List.of("lock", "/jobs/mail", "--every=12h"));
       line.addAll(List.of("--server=http://127.0.0.1:" + server.port, "false"));
       Process other = new ProcessBuilder(line).redirectErrorStream(true).start();
       String output = new String(other.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -6,6 +6,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.TokenSource.Token;
 import io.quorate.cli.login.Grant;
+import io.quorate.testing.ChildJvm;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -63,16 +64,8 @@ class LogoutTest {
   }
 
   private Process logout(String url) throws Exception {
-    return new ProcessBuilder(
-            System.getProperty("java.home") + "/bin/java",
-            "-XX:TieredStopAtLevel=1",
-            "-Duser.home=" + home,
-            "-cp",
-            System.getProperty("java.class.path"),
-            CliTest.class.getName(),
-            "logout",
-            "--server=" + url)
-        .redirectErrorStream(true)
-        .start();
+    List<String> line = ChildJvm.command(CliTest.class, "-Duser.home=" + home);
+    line.addAll(List.of("logout", "--server=" + url));
+    return new ProcessBuilder(line).redirectErrorStream(true).start();
   }
 }

@@ -129,6 +129,7 @@ class ClientTlsFilesTest {
     Path file = directory.resolve("client.p12");
     String keytool = Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
     var command = new ArrayList<>(List.of(keytool, "-genkeypair", "-keystore", file.toString()));
+    command.addAll(List.of("-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"));
     command.addAll(List.of("-keyalg", algorithm, "-keysize", bits));
     command.addAll(List.of("-dname", "CN=app", "-storepass", "secret"));
     assertThat(new ProcessBuilder(command).start().waitFor()).isZero();

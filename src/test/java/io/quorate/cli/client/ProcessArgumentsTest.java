@@ -6,16 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.quorate.cli.CliTest;
 import io.quorate.cli.MockMember;
 import io.quorate.cli.MockMember.MockResponse;
+import io.quorate.testing.ChildJvm;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
-import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -112,14 +110,7 @@ class ProcessArgumentsTest {
 
   private static ProcessBuilder withoutLocale(
       Map<String, String> environment, List<String> options, String... arguments) {
-    var line = new java.util.ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
-    line.addAll(options);
-    String classPath =
-        Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
-            .map(entry -> Path.of(entry).toAbsolutePath().toString())
-            .collect(Collectors.joining(File.pathSeparator));
-    line.addAll(List.of("-XX:TieredStopAtLevel=1", "-cp", classPath));
-    line.add(CliTest.class.getName());
+    List<String> line = ChildJvm.command(CliTest.class, options.toArray(String[]::new));
     line.addAll(List.of(arguments));
     var builder = new ProcessBuilder(line).redirectErrorStream(true);
     builder.environment().keySet().removeIf(name -> name.startsWith("LC_") || name.equals("LANG"));

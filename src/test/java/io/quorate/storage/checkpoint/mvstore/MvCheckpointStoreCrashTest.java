@@ -7,10 +7,12 @@ import io.quorate.Seeds;
 import io.quorate.storage.checkpoint.CheckpointStore.Base;
 import io.quorate.storage.checkpoint.CheckpointStore.Meta;
 import io.quorate.storage.checkpoint.mvstore.MvCheckpointStore.Limits;
+import io.quorate.testing.ChildJvm;
 import io.quorate.testing.TestCheckpoints;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
@@ -55,16 +57,10 @@ class MvCheckpointStoreCrashTest {
    * @return the last index that the child reported
    */
   private long runAndKillSaver(int snapshots, int afterMs) throws Exception {
+    List<String> command = ChildJvm.command(Saver.class, "-Xmx128m");
+    command.add(directory.toString());
     Process child =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx128m",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Saver.class.getName(),
-                directory.toString())
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
+        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
     long durableIndex = 0;
     try (var lines = new BufferedReader(new InputStreamReader(child.getInputStream(), UTF_8))) {
       lines.readLine(); // the child has started
