@@ -4,6 +4,7 @@ import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * Compares the memory of one operation on a small state and on {@link #FACTOR} times that state, on
@@ -40,14 +41,23 @@ public record MemoryGrowth(Usage small, Usage large) {
 
   /**
    * @param takePeakBytes returns the peak of the client memory, and resets it to the current usage
+   * @param preparation an uncounted step before each run
    */
-  public static Usage measure(LongSupplier takePeakBytes, Operation operation) throws Exception {
-    return measure(takePeakBytes, () -> {}, operation);
-  }
-
-  /** Like {@link #measure(LongSupplier, Operation)}, with an uncounted step before each run. */
   public static Usage measure(
       LongSupplier takePeakBytes, Operation preparation, Operation operation) throws Exception {
+    return measureUntil(usage -> false, takePeakBytes, preparation, operation);
+  }
+
+  /**
+   * Like {@link #measure}, for the large state. It stops once the usage {@code passes}, because a
+   * further run could only lower the allocation and raise the charge.
+   */
+  public static Usage measureUntil(
+      Predicate<Usage> passes,
+      LongSupplier takePeakBytes,
+      Operation preparation,
+      Operation operation)
+      throws Exception {
     long allocatedBytes = Long.MAX_VALUE;
     long chargedBytes = 0;
     for (int run = 0; run < RUNS; run++) {
@@ -59,6 +69,9 @@ public record MemoryGrowth(Usage small, Usage large) {
       operation.run();
       allocatedBytes = Math.min(allocatedBytes, allocatedByOtherThreads() - before);
       chargedBytes = Math.max(chargedBytes, takePeakBytes.getAsLong() - idleBytes);
+      if (passes.test(new Usage(allocatedBytes, chargedBytes))) {
+        break;
+      }
     }
     return new Usage(allocatedBytes, chargedBytes);
   }

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.springframework.security.crypto.bcrypt.BCrypt;
 
 /** A state of any size on a member, and at least 1 request for each gRPC method. */
 public final class EtcdMemoryCases {
@@ -24,6 +25,8 @@ public final class EtcdMemoryCases {
   private static final String NEWEST_FIRST = " sort_target: MOD sort_order: DESCEND";
   private static final String GRANT = "Lease.LeaseGrant";
   private static final String PERMISSION = "perm { key: 'a' }";
+  private static final String CHEAP_PASSWORD =
+      "hashedPassword: '" + BCrypt.hashpw("a", BCrypt.gensalt(4)) + "'";
   private static final int BATCH_SIZE = 400;
 
   private final RawGrpcClient client;
@@ -236,7 +239,7 @@ public final class EtcdMemoryCases {
 
   private String newUser() throws IOException {
     String name = "'u" + nextId++ + "'";
-    client.require("Auth.UserAdd", "password: 'a' name: " + name);
+    client.require("Auth.UserAdd", CHEAP_PASSWORD + " name: " + name);
     return name;
   }
 
