@@ -704,8 +704,18 @@ class ArchitectureTest {
   }
 
   private static DescribedPredicate<JavaClass> inComponents(List<String> components) {
+    return cachedByPackage(
+        DescribedPredicate.describe(
+            "in " + components, type -> components.contains(componentOf(type))));
+  }
+
+  /** A rule tests every dependency, and their targets are in few packages. */
+  private static DescribedPredicate<JavaClass> cachedByPackage(
+      DescribedPredicate<JavaClass> predicate) {
+    var results = new HashMap<String, Boolean>();
     return DescribedPredicate.describe(
-        "in " + components, type -> components.contains(componentOf(type)));
+        predicate.getDescription(),
+        type -> results.computeIfAbsent(type.getPackageName(), name -> predicate.test(type)));
   }
 
   private static String componentOf(JavaClass type) {
@@ -722,8 +732,7 @@ class ArchitectureTest {
             .that()
             .resideInAPackage("io.quorate." + packageName + "..")
             .should()
-            .dependOnClassesThat()
-            .resideInAnyPackage(others));
+            .dependOnClassesThat(cachedByPackage(resideInAnyPackage(others))));
   }
 
   private static void assertConfined(String library, String... allowedPackages) {
@@ -732,8 +741,7 @@ class ArchitectureTest {
             .that()
             .resideOutsideOfPackages(allowedPackages)
             .should()
-            .dependOnClassesThat()
-            .resideInAnyPackage(library));
+            .dependOnClassesThat(cachedByPackage(resideInAnyPackage(library))));
   }
 
   private static DescribedPredicate<JavaCall<?>> call(

@@ -38,7 +38,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 class UnknownKeyValidatorTest {
-  @TempDir Path directory;
+  private static final SpringApplication APPLICATION = new SpringApplication();
+
+  @TempDir static Path directory;
 
   @ParameterizedTest
   @CsvSource({
@@ -425,6 +427,9 @@ class UnknownKeyValidatorTest {
   private static ConfigurableEnvironment check(
       Map<String, Object> arguments, Map<String, Object> variables) {
     var environment = new StandardEnvironment();
+    environment
+        .getPropertySources()
+        .remove(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);
     environment.getPropertySources().addFirst(new MapPropertySource("arguments", arguments));
     environment
         .getPropertySources()
@@ -441,9 +446,6 @@ class UnknownKeyValidatorTest {
     new UnknownKeyValidator()
         .onApplicationEvent(
             new ApplicationEnvironmentPreparedEvent(
-                new DefaultBootstrapContext(),
-                new SpringApplication(),
-                new String[0],
-                environment));
+                new DefaultBootstrapContext(), APPLICATION, new String[0], environment));
   }
 }

@@ -24,6 +24,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -139,6 +140,7 @@ class ExitStatusTest extends RecipeTestBase {
   private static final String OPERATOR = "--user=admin:secret";
   private static final Pattern VARIABLE = Pattern.compile("^[A-Z]{3,}");
   private static int subtreeCount;
+  private static int deletedCount;
 
   @BeforeAll
   static void createZnodes() {
@@ -164,6 +166,17 @@ class ExitStatusTest extends RecipeTestBase {
     Files.writeString(Files.createDirectory(dir.resolve("tree")).resolve("a"), "2");
     Files.writeString(dir.resolve("consul"), "[{\"key\":\"a\",\"flags\":42,\"value\":\"\"}]");
     Files.writeString(dir.resolve("previous"), "previous");
+  }
+
+  /** Each case compares the whole tree, which would otherwise grow. */
+  @AfterEach
+  void deleteSubtrees() {
+    for (; deletedCount < subtreeCount; deletedCount++) {
+      server
+          .http()
+          .as("admin:secret")
+          .delete("/znodes/case-" + (deletedCount + 1) + "?recursive=true");
+    }
   }
 
   @ParameterizedTest

@@ -7,6 +7,7 @@ import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.testing.InMemoryReplicator.ProposalOutcome;
+import io.quorate.testing.Waits;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
@@ -415,9 +416,7 @@ class ZnodeHttpTest extends ZnodeTestBase {
   private static void awaitFreeDiskSpace() {
     server.replicator().setDiskSpaceAvailable(true);
     String target = uniqueTarget();
-    while (http().put(target, "x").status() == 507) {
-      Thread.yield();
-    }
+    await().pollInterval(Waits.SLOW_POLL).until(() -> http().put(target, "x").status() != 507);
   }
 
   @ParameterizedTest
