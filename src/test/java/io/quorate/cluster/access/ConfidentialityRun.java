@@ -33,6 +33,7 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -288,24 +289,40 @@ final class ConfidentialityRun implements AutoCloseable {
 
   private Set<String> readEverything(WebServer server, Caller caller) {
     var found = new TreeSet<String>();
-    for (Version version : versions.reversed()) {
-      String read = "GET /node?reveal=true&path=" + RequestTarget.encode(version.path.toString());
-      String at =
-          isCurrent(version)
-              ? ""
-              : "&at=" + Json.hex(lastZxids.getOrDefault(version, version.zxid));
-      if (!found.contains(version.token)) {
-        found.addAll(ValueTokens.in(caller.send(server, read + at)));
+    RawHttpClient client = caller.of(server);
+    var unread = new ArrayList<>(versions.reversed());
+    while (!unread.isEmpty()) {
+      // Each pass reads the newest unread version of each value that has not been found.
+      var targets = new ArrayList<String>();
+      var requested = new HashSet<String>();
+      var older = new ArrayList<Version>();
+      for (Version version : unread) {
+        if (requested.add(version.token)) {
+          targets.add(targetOf(version));
+        } else {
+          older.add(version);
+        }
       }
+      client.getAll(targets).forEach(response -> found.addAll(ValueTokens.in(response)));
+      older.removeIf(version -> found.contains(version.token));
+      unread = older;
     }
-    ValueTokens.in(caller.send(server, "GET /service-health/web")).stream()
+    ValueTokens.in(client.get("/service-health/web")).stream()
         .filter(failureOutputs::contains)
         .forEach(found::add);
-    for (long revision = 1; revision <= state.keys().revision(); revision++) {
-      found.addAll(
-          ValueTokens.in(caller.send(server, "GET /keys/entry?key=k&revision=" + revision)));
-    }
+    List<String> keyReads =
+        LongStream.rangeClosed(1, state.keys().revision())
+            .mapToObj(revision -> "/keys/entry?key=k&revision=" + revision)
+            .toList();
+    client.getAll(keyReads).forEach(response -> found.addAll(ValueTokens.in(response)));
     return found;
+  }
+
+  private String targetOf(Version version) {
+    String target = "/node?reveal=true&path=" + RequestTarget.encode(version.path.toString());
+    return isCurrent(version)
+        ? target
+        : target + "&at=" + Json.hex(lastZxids.getOrDefault(version, version.zxid));
   }
 
   private void read(Caller caller, Route route) {

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import javax.net.SocketFactory;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,12 @@ import tools.jackson.databind.JsonNode;
  * encoding it.
  */
 public final class RawHttpClient {
+  /** The first OpenAPI description is slow on a busy machine. */
+  private static final int TIMEOUT_MS = 90_000;
+
+  /** So many requests fit in the socket buffers while no response is read. */
+  private static final int MAX_PIPELINED = 100;
+
   private final int port;
   private final SocketFactory sockets;
   private final List<String> headers = new ArrayList<>();
@@ -70,7 +77,7 @@ public final class RawHttpClient {
   /** Sends one request on a new connection. */
   public RawResponse send(String method, String target, byte @Nullable [] body) {
     try (var socket = sockets.createSocket("localhost", port)) {
-      socket.setSoTimeout(90_000); // the first OpenAPI description is slow on a busy machine
+      socket.setSoTimeout(TIMEOUT_MS);
       write(socket, method, target, body);
       return RawResponse.read(
           new BufferedInputStream(socket.getInputStream()), method.equals("HEAD"));
@@ -79,27 +86,65 @@ public final class RawHttpClient {
     }
   }
 
+  /** Pipelines GET requests, which costs far less than a connection for each. */
+  public List<RawResponse> getAll(List<String> targets) {
+    var responses = new ArrayList<RawResponse>();
+    while (responses.size() < targets.size()) {
+      int end = Math.min(responses.size() + MAX_PIPELINED, targets.size());
+      responses.addAll(pipeline(targets.subList(responses.size(), end)));
+    }
+    return responses;
+  }
+
+  /** Returns the responses up to the first that closes the connection, as a 400 does. */
+  private List<RawResponse> pipeline(List<String> targets) {
+    var requests = new ByteArrayOutputStream();
+    targets.forEach(target -> requests.writeBytes(encode("GET", target, null, "keep-alive")));
+    try (var socket = sockets.createSocket("localhost", port)) {
+      socket.setSoTimeout(TIMEOUT_MS);
+      requests.writeTo(socket.getOutputStream());
+      var in = new BufferedInputStream(socket.getInputStream());
+      var responses = new ArrayList<RawResponse>();
+      do {
+        responses.add(RawResponse.read(in, /* head= */ false, /* staysOpen= */ true));
+      } while (responses.size() < targets.size()
+          && !responses.getLast().header("Connection").equals("close"));
+      return responses;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   /** Sends the only request of a connection, and leaves the response to the caller. */
   public void write(Socket socket, String method, String target, byte @Nullable [] body)
       throws IOException {
+    socket.getOutputStream().write(encode(method, target, body, "close"));
+    socket.getOutputStream().flush();
+  }
+
+  private byte[] encode(String method, String target, byte @Nullable [] body, String connection) {
     var head = new StringBuilder(method + " " + target + " HTTP/1.1\r\nHost: localhost\r\n");
     headers.forEach(header -> head.append(header).append("\r\n"));
     if (body != null && headers.stream().noneMatch(h -> h.startsWith("Transfer-Encoding"))) {
       head.append("Content-Length: ").append(body.length).append("\r\n");
     }
-    head.append("Connection: close\r\n\r\n");
+    head.append("Connection: ").append(connection).append("\r\n\r\n");
     var out = new ByteArrayOutputStream();
     out.writeBytes(head.toString().getBytes(StandardCharsets.ISO_8859_1));
     if (body != null) {
       out.writeBytes(body);
     }
-    socket.getOutputStream().write(out.toByteArray());
-    socket.getOutputStream().flush();
+    return out.toByteArray();
   }
 
   /** An HTTP response. Header names are case-insensitive. */
   public record RawResponse(int status, Map<String, String> headers, byte[] body) {
     public static RawResponse read(InputStream in, boolean head) throws IOException {
+      return read(in, head, /* staysOpen= */ false);
+    }
+
+    private static RawResponse read(InputStream in, boolean head, boolean staysOpen)
+        throws IOException {
       String statusLine = readLine(in);
       int status = Integer.parseInt(statusLine.split(" ")[1]);
       var headers = new TreeMap<String, String>(String.CASE_INSENSITIVE_ORDER);
@@ -117,7 +162,13 @@ public final class RawHttpClient {
           chunks.writeBytes(in.readNBytes(size));
           readLine(in);
         }
+        if (staysOpen) {
+          readLine(in); // ends the empty trailer
+        }
         body = chunks.toByteArray();
+      } else if (staysOpen) {
+        body =
+            in.readNBytes(Integer.parseInt(Objects.requireNonNull(headers.get("Content-Length"))));
       } else {
         body = in.readAllBytes();
       }
