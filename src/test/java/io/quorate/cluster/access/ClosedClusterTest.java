@@ -112,6 +112,11 @@ class ClosedClusterTest {
   }
 
   @Test
+  void apiDescriptionIsPublic() {
+    assertThat(web.http().get("/v3/api-docs").status()).isEqualTo(200);
+  }
+
+  @Test
   void callerWithoutGrantChangesAndLearnsNothing() throws Exception {
     List<String> before = describeState();
     long appliedIndex = web.member.coordinator().appliedIndex();

@@ -141,7 +141,7 @@ final class HttpCalls {
 
   private List<Function<String, Request>> operations() {
     var operations = new ArrayList<Function<String, Request>>();
-    for (var route : server.http().get("/v3/api-docs").json().path("paths").properties()) {
+    for (var route : server.apiDescription().path("paths").properties()) {
       for (var entry : route.getValue().properties()) {
         String method = entry.getKey().toUpperCase(Locale.ROOT);
         operations.add(subject -> request(method, route.getKey(), entry.getValue(), subject));

@@ -230,7 +230,7 @@ class AmbiguousInputTest extends WebServerTestBase {
 
   @BeforeAll
   static void readDescription() {
-    api = http().get("/v3/api-docs").json();
+    api = server.apiDescription();
     operations = new ArrayList<>();
     for (var path : api.path("paths").properties()) {
       for (var method : path.getValue().properties()) {

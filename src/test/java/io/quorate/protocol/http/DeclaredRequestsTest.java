@@ -164,7 +164,7 @@ class DeclaredRequestsTest extends WebServerTestBase {
 
   @BeforeAll
   static void readDescription() {
-    api = http().get("/v3/api-docs").json();
+    api = server.apiDescription();
     operations = new ArrayList<>();
     for (var path : api.path("paths").properties()) {
       for (var operation : path.getValue().properties()) {

@@ -105,7 +105,7 @@ class EtagConformanceTest extends WebServerTestBase {
   @Tag("campaign")
   void everyDescribedEtagIsChecked() {
     var described = new TreeSet<String>();
-    for (var path : http().get("/v3/api-docs").json().path("paths").properties()) {
+    for (var path : server.apiDescription().path("paths").properties()) {
       if (path.getValue().at("/get/responses/200/headers").has("ETag")) {
         described.add(
             path.getKey().replace("/{path}", "").replace("{name}", "shop").replace("{id}", "one"));

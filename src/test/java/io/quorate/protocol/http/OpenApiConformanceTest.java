@@ -36,7 +36,7 @@ class OpenApiConformanceTest {
   @Test
   void responsesHaveDocumentedStatusHeadersAndFields() {
     try (WebServer server = WebServer.start()) {
-      JsonNode api = server.http().get("/v3/api-docs").json();
+      JsonNode api = server.apiDescription();
       var client = new ValidatingClient(server, api);
 
       client.send("PUT /znodes/a blue");

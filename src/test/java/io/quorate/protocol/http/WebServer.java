@@ -1,5 +1,6 @@
 package io.quorate.protocol.http;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.backup.BackupService;
@@ -63,6 +64,7 @@ import org.springframework.context.annotation.ComponentScan;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.core.env.Environment;
+import tools.jackson.databind.JsonNode;
 
 /** Test fixture: the real web stack on a free port, backed by a member with an in-memory log. */
 public final class WebServer implements AutoCloseable {
@@ -73,6 +75,7 @@ public final class WebServer implements AutoCloseable {
 
   private static final Https PLAIN = new Https(Optional.empty(), ClientAuthMode.NONE, -1);
   private static @Nullable TestServer startingMember;
+  private static @Nullable JsonNode apiDescription;
   private static Https https = PLAIN;
   private static AuditLog audit = AuditLog.OFF;
   private static RateLimiter rateLimiter = RateLimiter.NONE;
@@ -209,6 +212,18 @@ public final class WebServer implements AutoCloseable {
 
   public RawHttpClient http() {
     return new RawHttpClient(port);
+  }
+
+  /** Returns the OpenAPI description. It takes seconds to generate, so all servers share it. */
+  public JsonNode apiDescription() {
+    synchronized (WebServer.class) {
+      if (apiDescription == null) {
+        RawHttpClient.RawResponse response = http().get("/v3/api-docs");
+        assertThat(response.status()).isEqualTo(200);
+        apiDescription = response.json();
+      }
+      return apiDescription.deepCopy();
+    }
   }
 
   @Override
