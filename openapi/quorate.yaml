@@ -48,6 +48,8 @@ tags:
   description: "Access policies for subtrees, and identities."
 - name: rules
   description: "Schemas, secrets and kept versions for subtrees and key prefixes."
+- name: setup
+  description: "Plan, apply and export the policies, rules and queues of subtrees."
 - name: cluster
   description: "Membership, settings, backups and mirroring."
 - name: diagnostics
@@ -8054,6 +8056,210 @@ paths:
           $ref: "#/components/responses/Unavailable"
         default:
           $ref: "#/components/responses/OtherError"
+  /setup:
+    get:
+      tags:
+      - setup
+      summary: Export the setup of a subtree
+      description: Returns a setup that plans no change. Quorate-Warning names what
+        it does not cover. Requires the admin permission at the path and in every
+        policy below it.
+      operationId: exportSetup
+      parameters:
+      - name: path
+        in: query
+        description: Root of the subtree. Defaults to the root.
+        schema:
+          type: string
+      - name: consistency
+        in: query
+        description: "Read consistency. linearizable (default): reflects every write\
+          \ acknowledged before the request. session: at least as recent as Quorate-Min-Zxid.\
+          \ local: this member's current state, which may be stale."
+        schema:
+          type: string
+          enum:
+          - linearizable
+          - session
+          - local
+      - name: Quorate-Min-Zxid
+        in: header
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
+        schema:
+          type: string
+      - name: Quorate-Max-Staleness
+        in: header
+        description: "With consistency=local or session: the maximum staleness, such\
+          \ as 2s. Returns 503 if this member's data may be older."
+        schema:
+          type: string
+      responses:
+        "200":
+          description: The setup.
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            Quorate-Warning:
+              $ref: "#/components/headers/Quorate-Warning"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Setup"
+              examples:
+                team:
+                  description: team
+                  value:
+                    /teams/shop:
+                      grants:
+                        world:anyone:
+                        - all
+                      rules:
+                      - team: shop
+                        maxCount: 10000
+                    /teams/shop/orders:
+                      queue:
+                        maxAttempts: 5
+                        dead: /teams/shop/failed
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "404":
+          $ref: "#/components/responses/NotFound"
+        "413":
+          $ref: "#/components/responses/TooLarge"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
+    post:
+      tags:
+      - setup
+      summary: Plan or apply a setup
+      description: "Makes the policies, rules and queue settings match the body in\
+        \ one atomic write, and creates missing paths. If the setup revokes a permission,\
+        \ changes that stored data prevents are omitted. Requires the admin permission\
+        \ at the topmost paths and in every policy below them. An error's pointer\
+        \ field locates its cause in the body."
+      operationId: applySetup
+      parameters:
+      - name: path
+        in: query
+        description: "With delete=true, the subtree in which policies and rules outside\
+          \ the body's paths are reported. Defaults to the root."
+        schema:
+          type: string
+      - name: dryRun
+        in: query
+        description: "Returns the plan, and changes nothing."
+        schema:
+          type: boolean
+      - name: delete
+        in: query
+        description: "Also removes the policies and rules at or below the body's paths\
+          \ that it lacks, and allows dropping kept versions."
+        schema:
+          type: boolean
+      - name: If-Match
+        in: header
+        description: The ETag of a dry run. The request fails with 412 if its plan
+          has changed since.
+        schema:
+          type: string
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/Setup"
+            examples:
+              team:
+                description: team
+                value:
+                  /teams/shop:
+                    grants:
+                      world:anyone:
+                      - all
+                    rules:
+                    - team: shop
+                      maxCount: 10000
+                  /teams/shop/orders:
+                    queue:
+                      maxAttempts: 5
+                      dead: /teams/shop/failed
+        required: true
+      responses:
+        "200":
+          description: The changes.
+          headers:
+            Quorate-Zxid:
+              $ref: "#/components/headers/Quorate-Zxid"
+            Quorate-Cluster:
+              $ref: "#/components/headers/Quorate-Cluster"
+            Quorate-Staleness-Ms:
+              $ref: "#/components/headers/Quorate-Staleness-Ms"
+            ETag:
+              $ref: "#/components/headers/ETag"
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SetupResult"
+              examples:
+                plan:
+                  description: plan
+                  value:
+                    etag: s9c41d07be2a6f318
+                    applied: false
+                    changes:
+                    - action: add
+                      section: policy
+                      path: /teams/shop
+                      details:
+                      - grants group:shop read
+                    missingPaths:
+                    - /teams/shop
+                    droppedVersions: 0
+                    omitted: []
+                    outside: []
+                    keptAccess: []
+                    warnings: []
+        "400":
+          $ref: "#/components/responses/BadRequest"
+        "401":
+          $ref: "#/components/responses/Unauthorized"
+        "403":
+          $ref: "#/components/responses/Forbidden"
+        "404":
+          $ref: "#/components/responses/NotFound"
+        "409":
+          $ref: "#/components/responses/Conflict"
+        "410":
+          $ref: "#/components/responses/Gone"
+        "412":
+          $ref: "#/components/responses/PreconditionFailed"
+        "413":
+          $ref: "#/components/responses/TooLarge"
+        "429":
+          $ref: "#/components/responses/TooManyRequests"
+        "503":
+          $ref: "#/components/responses/Unavailable"
+        default:
+          $ref: "#/components/responses/OtherError"
   /cluster:
     get:
       tags:
@@ -13306,6 +13512,149 @@ components:
             \ newest first."
           items:
             $ref: "#/components/schemas/EndedSession"
+    Setup:
+      type: object
+      additionalProperties:
+        $ref: "#/components/schemas/SetupEntry"
+      description: "The content of a setup file: an entry for each path."
+    SetupChange:
+      type: object
+      additionalProperties: true
+      properties:
+        action:
+          type: string
+          description: "add, change or remove."
+        section:
+          type: string
+          description: "policy, rules or queue."
+        path:
+          type: string
+        details:
+          type: array
+          items:
+            type: string
+    SetupEntry:
+      type: object
+      additionalProperties: true
+      properties:
+        inherit:
+          type: boolean
+          description: "With grants: false omits those of the paths above."
+        grants:
+          type: object
+          additionalProperties:
+            type: array
+            items:
+              type: string
+          description: "The policy, as the permissions of each scheme:id."
+        rules:
+          type: array
+          items:
+            $ref: "#/components/schemas/Rule"
+        queue:
+          $ref: "#/components/schemas/SetupQueue"
+    SetupKeptAccess:
+      type: object
+      additionalProperties: true
+      properties:
+        path:
+          type: string
+        who:
+          type: string
+        perms:
+          type: array
+          items:
+            type: string
+    SetupOmission:
+      type: object
+      additionalProperties: true
+      properties:
+        section:
+          type: string
+          description: "policy, rules, queue or path."
+        path:
+          type: string
+        code:
+          type: string
+        detail:
+          type: string
+        pointer:
+          type: string
+          description: A JSON Pointer into the request body.
+    SetupOutside:
+      type: object
+      additionalProperties: true
+      properties:
+        section:
+          type: string
+          description: policy or rules.
+        path:
+          type: string
+    SetupQueue:
+      type: object
+      additionalProperties: true
+      properties:
+        maxAttempts:
+          type: integer
+          format: int32
+        dead:
+          type: string
+        maxItems:
+          type: integer
+          format: int32
+    SetupResult:
+      type: object
+      additionalProperties: true
+      properties:
+        etag:
+          type: string
+          description: "For If-Match: the policies and rules before this request."
+        applied:
+          type: boolean
+          description: Whether this request has written anything.
+        changes:
+          type: array
+          items:
+            $ref: "#/components/schemas/SetupChange"
+        missingPaths:
+          type: array
+          description: The paths that are created.
+          items:
+            type: string
+        droppedVersions:
+          type: integer
+          format: int64
+          description: The number of kept versions that are dropped.
+        omitted:
+          type: array
+          description: The changes that a revocation does not wait for.
+          items:
+            $ref: "#/components/schemas/SetupOmission"
+        outside:
+          type: array
+          description: "With delete=true: what stays, as it is outside the body's\
+            \ paths."
+          items:
+            $ref: "#/components/schemas/SetupOutside"
+        keptAccess:
+          type: array
+          description: Lost permissions that a policy which the body lacks still grants.
+          items:
+            $ref: "#/components/schemas/SetupKeptAccess"
+        warnings:
+          type: array
+          description: Only a dry run has those that concern stored data.
+          items:
+            $ref: "#/components/schemas/SetupWarning"
+    SetupWarning:
+      type: object
+      additionalProperties: true
+      properties:
+        detail:
+          type: string
+        pointer:
+          type: string
+          description: A JSON Pointer into the request body.
     Side:
       type: object
       additionalProperties: true

@@ -102,6 +102,8 @@ tags:
   description: "Access policies for subtrees, and identities."
 - name: rules
   description: "Schemas, secrets and kept versions for subtrees and key prefixes."
+- name: setup
+  description: "Plan, apply and export the policies, rules and queues of subtrees."
 - name: cluster
   description: "Membership, settings, backups and mirroring."
 - name: diagnostics
@@ -1818,7 +1820,7 @@ paths:
                     path: /leaked
                     zxid: "0x2c"
                     remaining: The old values remain …
-      x-position: 129
+      x-position: 131
   /secrets/match:
     post:
       tags:
@@ -2172,7 +2174,7 @@ paths:
                       ephemerals: 1
                       paths:
                       - /app/workers/web-1
-      x-position: 134
+      x-position: 136
   /sessions/{id}:
     put:
       tags:
@@ -2885,7 +2887,7 @@ paths:
                       zone: a
                     enabled: true
                     registeredMs: 1767225600000
-      x-position: 105
+      x-position: 107
     delete:
       tags:
       - services
@@ -2930,7 +2932,7 @@ paths:
       responses:
         "204":
           description: The instance was deregistered.
-      x-position: 106
+      x-position: 108
   /services/{name}:
     get:
       tags:
@@ -3628,7 +3630,7 @@ paths:
       responses:
         "204":
           description: The item was deleted.
-      x-position: 108
+      x-position: 110
   /queue-items/requeue:
     post:
       tags:
@@ -5468,6 +5470,156 @@ paths:
                         line: 1
                         message: required property 'pool' not found
       x-position: 74
+  /setup:
+    post:
+      tags:
+      - setup
+      summary: Plan or apply a setup
+      description: "Makes the policies, rules and queue settings match the body in\
+        \ one atomic write, and creates missing paths. If the setup revokes a permission,\
+        \ changes that stored data prevents are omitted. Requires the admin permission\
+        \ at the topmost paths and in every policy below them. An error's pointer\
+        \ field locates its cause in the body."
+      operationId: applySetup
+      parameters:
+      - name: path
+        in: query
+        description: "With delete=true, the subtree in which policies and rules outside\
+          \ the body's paths are reported. Defaults to the root."
+        schema:
+          type: string
+      - name: dryRun
+        in: query
+        description: "Returns the plan, and changes nothing."
+        schema:
+          type: boolean
+      - name: delete
+        in: query
+        description: "Also removes the policies and rules at or below the body's paths\
+          \ that it lacks, and allows dropping kept versions."
+        schema:
+          type: boolean
+      - name: If-Match
+        in: header
+        description: The ETag of a dry run. The request fails with 412 if its plan
+          has changed since.
+        schema:
+          type: string
+      - name: allow-wider-access
+        in: query
+        description: "Allows clients to gain read access: true, or a comma-separated\
+          \ list of the identities that may gain, such as group:live. Otherwise such\
+          \ a request fails with 409 WIDERACCESS, also as a dry run."
+        schema:
+          type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/Setup"
+            examples:
+              team:
+                description: team
+                value:
+                  /teams/shop:
+                    grants:
+                      world:anyone:
+                      - all
+                    rules:
+                    - team: shop
+                      maxCount: 10000
+                  /teams/shop/orders:
+                    queue:
+                      maxAttempts: 5
+                      dead: /teams/shop/failed
+        required: true
+      responses:
+        "200":
+          description: The changes.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SetupResult"
+              examples:
+                plan:
+                  description: plan
+                  value:
+                    etag: s9c41d07be2a6f318
+                    applied: false
+                    changes:
+                    - action: add
+                      section: policy
+                      path: /teams/shop
+                      details:
+                      - grants group:shop read
+                    missingPaths:
+                    - /teams/shop
+                    droppedVersions: 0
+                    omitted: []
+                    outside: []
+                    keptAccess: []
+                    warnings: []
+      x-position: 75
+    get:
+      tags:
+      - setup
+      summary: Export the setup of a subtree
+      description: Returns a setup that plans no change. Quorate-Warning names what
+        it does not cover. Requires the admin permission at the path and in every
+        policy below it.
+      operationId: exportSetup
+      parameters:
+      - name: path
+        in: query
+        description: Root of the subtree. Defaults to the root.
+        schema:
+          type: string
+      - name: consistency
+        in: query
+        description: "Read consistency. linearizable (default): reflects every write\
+          \ acknowledged before the request. session: at least as recent as Quorate-Min-Zxid.\
+          \ local: this member's current state, which may be stale."
+        schema:
+          type: string
+          enum:
+          - linearizable
+          - session
+          - local
+      - name: Quorate-Min-Zxid
+        in: header
+        description: "With consistency=session or local: the minimum zxid to read,\
+          \ taken from the Quorate-Zxid header of an earlier response."
+        schema:
+          type: string
+      - name: Quorate-Max-Staleness
+        in: header
+        description: "With consistency=local or session: the maximum staleness, such\
+          \ as 2s. Returns 503 if this member's data may be older."
+        schema:
+          type: string
+      responses:
+        "200":
+          description: The setup.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Setup"
+              examples:
+                team:
+                  description: team
+                  value:
+                    /teams/shop:
+                      grants:
+                        world:anyone:
+                        - all
+                      rules:
+                      - team: shop
+                        maxCount: 10000
+                    /teams/shop/orders:
+                      queue:
+                        maxAttempts: 5
+                        dead: /teams/shop/failed
+      x-position: 76
   /cluster:
     get:
       tags:
@@ -5518,7 +5670,7 @@ paths:
                       version: 0.13.0
                       formatLevel: 13
                     formatLevel: 13
-      x-position: 75
+      x-position: 77
   /activity:
     get:
       tags:
@@ -5564,7 +5716,7 @@ paths:
                     largest:
                     - path: /app
                       heapBytes: 52428800
-      x-position: 76
+      x-position: 78
   /backup:
     get:
       tags:
@@ -5588,7 +5740,7 @@ paths:
                 backup file:
                   description: backup file
                   value: (binary)
-      x-position: 77
+      x-position: 79
   /cluster/leader:
     post:
       tags:
@@ -5642,7 +5794,7 @@ paths:
                       version: 0.13.0
                       formatLevel: 13
                     formatLevel: 13
-      x-position: 78
+      x-position: 80
   /cluster/members:
     post:
       tags:
@@ -5694,7 +5846,7 @@ paths:
                       version: 0.13.0
                       formatLevel: 13
                     formatLevel: 13
-      x-position: 79
+      x-position: 81
       description: |-
         **Needs a new member.**
 
@@ -5756,7 +5908,7 @@ paths:
                       version: 0.13.0
                       formatLevel: 13
                     formatLevel: 13
-      x-position: 80
+      x-position: 82
       description: |-
         **Needs a member that moves to another address.**
 
@@ -5775,7 +5927,7 @@ paths:
       responses:
         "204":
           description: The member was removed.
-      x-position: 81
+      x-position: 83
       description: '**Needs a second member.**'
   /cluster/safe-to-stop:
     get:
@@ -5790,7 +5942,7 @@ paths:
         "204":
           description: "The other voters are a quorum, or the cluster has none or\
             \ fewer than 3 voters."
-      x-position: 82
+      x-position: 84
   /cluster/settings:
     patch:
       tags:
@@ -5836,7 +5988,7 @@ paths:
                     closed: false
                     idempotencyKeys: 100000
                     idempotencySize: 32MB
-      x-position: 83
+      x-position: 85
     get:
       tags:
       - cluster
@@ -5894,7 +6046,7 @@ paths:
                     closed: false
                     idempotencyKeys: 100000
                     idempotencySize: 32MB
-      x-position: 84
+      x-position: 86
   /cluster/upgrade:
     post:
       tags:
@@ -5939,7 +6091,7 @@ paths:
                       version: 0.13.0
                       formatLevel: 13
                     formatLevel: 13
-      x-position: 85
+      x-position: 87
   /mirror:
     post:
       tags:
@@ -5978,7 +6130,7 @@ paths:
                     keys: mirrored
                     revision: 17
                     lagMs: 140
-      x-position: 86
+      x-position: 88
     get:
       tags:
       - cluster
@@ -6004,7 +6156,7 @@ paths:
                     keys: mirrored
                     revision: 17
                     lagMs: 140
-      x-position: 87
+      x-position: 89
       description: '**Needs a mirror.**'
     delete:
       tags:
@@ -6018,7 +6170,7 @@ paths:
       responses:
         "204":
           description: Mirroring has stopped.
-      x-position: 88
+      x-position: 90
   /mirror/keys:
     get:
       tags:
@@ -6053,7 +6205,7 @@ paths:
                 a stream:
                   description: a stream
                   value: (binary)
-      x-position: 89
+      x-position: 91
   /mirror/policies:
     get:
       tags:
@@ -6083,7 +6235,7 @@ paths:
                     digest: 4f53cd
                     closed: true
                     policies: []
-      x-position: 90
+      x-position: 92
   /mirror/policy-differences:
     get:
       tags:
@@ -6108,7 +6260,7 @@ paths:
                     paths:
                     - /payments
                     onlySourceClosed: false
-      x-position: 91
+      x-position: 93
   /mirror/promote:
     post:
       tags:
@@ -6153,7 +6305,7 @@ paths:
                     keys: mirrored
                     revision: 17
                     missing: 0
-      x-position: 92
+      x-position: 94
   /mirror/purges:
     get:
       tags:
@@ -6182,7 +6334,7 @@ paths:
                     purges:
                     - zxid: 44
                       path: /leaked
-      x-position: 93
+      x-position: 95
   /mirror/resync:
     post:
       tags:
@@ -6218,7 +6370,7 @@ paths:
                     keys: mirrored
                     revision: 17
                     lagMs: 140
-      x-position: 94
+      x-position: 96
   /diagnostics/doctor:
     get:
       tags:
@@ -6270,7 +6422,7 @@ paths:
                     warnings: []
                     skipped: []
                     subjects: {}
-      x-position: 95
+      x-position: 97
   /diagnostics/health:
     get:
       tags:
@@ -6295,7 +6447,7 @@ paths:
                     components:
                       quorum:
                         status: UP
-      x-position: 96
+      x-position: 98
   /diagnostics/metrics:
     get:
       tags:
@@ -6316,7 +6468,7 @@ paths:
                 one metric:
                   description: one metric
                   value: quorate_znodes 12.0
-      x-position: 97
+      x-position: 99
   /diagnostics/overload:
     get:
       tags:
@@ -6342,7 +6494,7 @@ paths:
                       causes:
                       - connections
                     expirySuspended: 14
-      x-position: 98
+      x-position: 100
   /diagnostics/security:
     get:
       tags:
@@ -6367,7 +6519,7 @@ paths:
                     revoked: none
                     auditBytes: 4096
                     freeBytes: 900000000
-      x-position: 99
+      x-position: 101
   /diagnostics/setup:
     get:
       tags:
@@ -6396,7 +6548,7 @@ paths:
                     anonymouslyWritable: []
                     audit: true
                     archive: true
-      x-position: 100
+      x-position: 102
   /migration:
     post:
       tags:
@@ -6443,7 +6595,7 @@ paths:
                     sessions: 14
                     digest: equal
                     problems: []
-      x-position: 101
+      x-position: 103
     get:
       tags:
       - migration
@@ -6481,7 +6633,7 @@ paths:
                     problems: []
         "204":
           description: "There is no migration, and the optional parameter was set."
-      x-position: 102
+      x-position: 104
     delete:
       tags:
       - migration
@@ -6518,7 +6670,7 @@ paths:
                     problems: []
         "204":
           description: The cluster has stopped replicating from the source.
-      x-position: 110
+      x-position: 112
   /export:
     get:
       tags:
@@ -6560,7 +6712,7 @@ paths:
                 an archive:
                   description: an archive
                   value: (binary)
-      x-position: 103
+      x-position: 105
     post:
       tags:
       - migration
@@ -6598,7 +6750,7 @@ paths:
                 an archive:
                   description: an archive
                   value: (binary)
-      x-position: 109
+      x-position: 111
   /migration/finish:
     post:
       tags:
@@ -6652,7 +6804,7 @@ paths:
                     sessions: 14
                     digest: equal
                     problems: []
-      x-position: 104
+      x-position: 106
   /queue-items/lease:
     put:
       tags:
@@ -6698,7 +6850,7 @@ paths:
                     item: 5-000000000000002a
                     fence: "0x2b"
                     leaseMs: 30000
-      x-position: 107
+      x-position: 109
 components:
   schemas:
     Acl:
@@ -10029,6 +10181,149 @@ components:
             \ newest first."
           items:
             $ref: "#/components/schemas/EndedSession"
+    Setup:
+      type: object
+      additionalProperties:
+        $ref: "#/components/schemas/SetupEntry"
+      description: "The content of a setup file: an entry for each path."
+    SetupChange:
+      type: object
+      additionalProperties: true
+      properties:
+        action:
+          type: string
+          description: "add, change or remove."
+        section:
+          type: string
+          description: "policy, rules or queue."
+        path:
+          type: string
+        details:
+          type: array
+          items:
+            type: string
+    SetupEntry:
+      type: object
+      additionalProperties: true
+      properties:
+        inherit:
+          type: boolean
+          description: "With grants: false omits those of the paths above."
+        grants:
+          type: object
+          additionalProperties:
+            type: array
+            items:
+              type: string
+          description: "The policy, as the permissions of each scheme:id."
+        rules:
+          type: array
+          items:
+            $ref: "#/components/schemas/Rule"
+        queue:
+          $ref: "#/components/schemas/SetupQueue"
+    SetupKeptAccess:
+      type: object
+      additionalProperties: true
+      properties:
+        path:
+          type: string
+        who:
+          type: string
+        perms:
+          type: array
+          items:
+            type: string
+    SetupOmission:
+      type: object
+      additionalProperties: true
+      properties:
+        section:
+          type: string
+          description: "policy, rules, queue or path."
+        path:
+          type: string
+        code:
+          type: string
+        detail:
+          type: string
+        pointer:
+          type: string
+          description: A JSON Pointer into the request body.
+    SetupOutside:
+      type: object
+      additionalProperties: true
+      properties:
+        section:
+          type: string
+          description: policy or rules.
+        path:
+          type: string
+    SetupQueue:
+      type: object
+      additionalProperties: true
+      properties:
+        maxAttempts:
+          type: integer
+          format: int32
+        dead:
+          type: string
+        maxItems:
+          type: integer
+          format: int32
+    SetupResult:
+      type: object
+      additionalProperties: true
+      properties:
+        etag:
+          type: string
+          description: "For If-Match: the policies and rules before this request."
+        applied:
+          type: boolean
+          description: Whether this request has written anything.
+        changes:
+          type: array
+          items:
+            $ref: "#/components/schemas/SetupChange"
+        missingPaths:
+          type: array
+          description: The paths that are created.
+          items:
+            type: string
+        droppedVersions:
+          type: integer
+          format: int64
+          description: The number of kept versions that are dropped.
+        omitted:
+          type: array
+          description: The changes that a revocation does not wait for.
+          items:
+            $ref: "#/components/schemas/SetupOmission"
+        outside:
+          type: array
+          description: "With delete=true: what stays, as it is outside the body's\
+            \ paths."
+          items:
+            $ref: "#/components/schemas/SetupOutside"
+        keptAccess:
+          type: array
+          description: Lost permissions that a policy which the body lacks still grants.
+          items:
+            $ref: "#/components/schemas/SetupKeptAccess"
+        warnings:
+          type: array
+          description: Only a dry run has those that concern stored data.
+          items:
+            $ref: "#/components/schemas/SetupWarning"
+    SetupWarning:
+      type: object
+      additionalProperties: true
+      properties:
+        detail:
+          type: string
+        pointer:
+          type: string
+          description: A JSON Pointer into the request body.
     Side:
       type: object
       additionalProperties: true

@@ -343,7 +343,10 @@ class ArchitectureTest {
             .matching(top + ".(*)..")
             .should()
             .notDependOnEachOther()
-            .ignoreDependency(DescribedPredicate.alwaysTrue(), shared));
+            .ignoreDependency(DescribedPredicate.alwaysTrue(), shared)
+            // A setup contains rules.
+            .ignoreDependency(
+                resideInAnyPackage(top + ".setup"), resideInAnyPackage(top + ".rules")));
     check(
         noClasses()
             .that()

@@ -52,11 +52,14 @@ import tools.jackson.databind.util.RawValue;
  */
 final class AuditLogWriter implements AuditLog.Sink, AutoCloseable {
   private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(AuditLogWriter.class);
-  private static final int MAX_QUEUED_EVENTS = 16_384;
+
+  /** Both limits hold the events of a setup that is at the limits of policies and rules. */
+  private static final int MAX_QUEUED_EVENTS = 32_768;
+
   private static final long MAX_FILE_BYTES = 64L << 20;
 
   /** Changes of policies and rules retain both versions, so fewer of them are queued. */
-  private static final long MAX_QUEUED_CHANGE_BYTES = 4L << 20;
+  private static final long MAX_QUEUED_CHANGE_BYTES = 16L << 20;
 
   /** Events are batched over this interval, so that few requests have to wake the writer thread. */
   private static final long BATCH_INTERVAL_MS = 20;

@@ -574,7 +574,9 @@ final class Applier implements LogConsumer, Loop {
 
   private static boolean isAuditedInFull(Submission submission) {
     Command command = CommandTraversal.unguarded(submission.command());
-    return command instanceof Command.OfPolicy || command instanceof Command.OfRules;
+    return command instanceof Command.OfPolicy
+        || command instanceof Command.OfRules
+        || command instanceof Command.ApplySetup;
   }
 
   private List<StateMachine.CommandResult> applyAll(

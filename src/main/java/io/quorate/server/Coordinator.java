@@ -125,7 +125,8 @@ public final class Coordinator {
               audit.logFailure(options.protocol(), submission, notApplied);
             } else if (!result.duplicate()) {
               if (result.before() instanceof State before && !result.outcome().isRejection()) {
-                audit.logChange(options.protocol(), submission, before, result.state());
+                audit.logChange(
+                    options.protocol(), submission, result.outcome(), before, result.state());
               } else {
                 audit.logOutcome(options.protocol(), submission, result.outcome(), result.zxid());
               }

@@ -39,6 +39,14 @@ public final class NotAppliedException extends RuntimeException {
     this.reason = reason;
   }
 
+  /** Returns the rejection of a request that needs a higher format level. */
+  public static NotAppliedException upgrading() {
+    return new NotAppliedException(
+        Reason.UPGRADING,
+        "this request is not supported until all members are upgraded and the upgrade is"
+            + " finalized; nothing was applied");
+  }
+
   public Reason reason() {
     return reason;
   }

@@ -47,10 +47,7 @@ final class RequestAdmission {
   @Nullable NotAppliedException checkCommand(Command command, State state) {
     NotAppliedException rejection = checkServing();
     if (rejection == null && command.requiredLevel() > state.level()) {
-      return new NotAppliedException(
-          Reason.UPGRADING,
-          "this request is not supported until all members are upgraded and the upgrade is"
-              + " finalized; nothing was applied");
+      return NotAppliedException.upgrading();
     }
     return rejection;
   }

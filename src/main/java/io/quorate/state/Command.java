@@ -16,8 +16,10 @@ import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A state machine command, as stored in the Raft log. Commands are immutable. */
@@ -506,6 +508,69 @@ public sealed interface Command {
     }
   }
 
+  /** What an {@link ApplySetup} does if data prevents a change of rules, a folder or a queue. */
+  enum SetupMode {
+    /** The command is rejected. Only a folder that exceeds a quota is omitted. */
+    STRICT,
+    /** The setup revokes a permission, which must not wait, so the change is omitted. */
+    REVOKING
+  }
+
+  /**
+   * Changes policies and rules, and then creates folders and configures queues, in one zxid. The
+   * outcome is an {@link Outcome.MultiResult} with one result for each of {@link #changes}, in
+   * which an omitted change has its rejection. The rules are changed together or not at all, and so
+   * are the queues, because one may rely on another.
+   *
+   * @param expectedHash the {@link SetupScope#hashOf hash} from which the changes were computed
+   * @param policies without {@link ChangeGrants}, at most one per path
+   * @param rules of subtrees, at most one per path, in depth-first order
+   * @param folders only their path and ACL count. An existing znode is left alone
+   */
+  record ApplySetup(
+      SetupScope scope,
+      long expectedHash,
+      SetupMode mode,
+      List<OfPolicy> policies,
+      List<OfRules> rules,
+      List<Create> folders,
+      List<SetQueue> queues)
+      implements Command {
+    /** The result of a change that is omitted only because another of its kind is. */
+    public static final Outcome.Rejected OMITTED_WITH_OTHERS =
+        Outcome.Rejected.of(ErrorCode.CONFLICT, null, "a related change is impossible");
+
+    public ApplySetup {
+      policies = List.copyOf(policies);
+      rules = List.copyOf(rules);
+      folders = List.copyOf(folders);
+      queues = List.copyOf(queues);
+    }
+
+    @Override
+    public @Nullable ZPath path() {
+      return scope.roots().isEmpty() ? null : scope.roots().getFirst();
+    }
+
+    public List<Command> changes() {
+      return Stream.of(policies, rules, queues, folders).<Command>flatMap(List::stream).toList();
+    }
+
+    /** Returns {@code before} with all changes of rules. */
+    public Rules appliedTo(Rules before) {
+      var changes = new LinkedHashMap<RuleScope, List<Rule>>();
+      for (OfRules change : rules) {
+        changes.put(change.scope(), change instanceof SetRules set ? set.rules() : List.of());
+      }
+      return before.withAll(changes);
+    }
+
+    /** The size of the policies is limited, so a revocation is admitted even with a full heap. */
+    private boolean needsCapacity() {
+      return mode == SetupMode.STRICT || changes().size() > policies.size();
+    }
+  }
+
   /**
    * Promotes a standby. No watch resumes from before this command, since its position may be one of
    * the source's. Proposed only by the cluster itself.
@@ -668,6 +733,7 @@ public sealed interface Command {
         case RemovePolicy remove -> NON_GROWING;
         case SetRules set -> GROWING;
         case RemoveRules remove -> NON_GROWING;
+        case ApplySetup setup -> new Requirements(FormatLevel.SETUP, setup.needsCapacity());
         case Promote promote -> NON_GROWING;
         case Purge purge -> NON_GROWING;
         case Configure configure ->

@@ -38,7 +38,9 @@ public final class CommandTraversal {
     Parts parts = partsOf(command);
     var leaves = new ArrayList<Command>(1);
     parts.branches.forEach(leaves::addAll);
-    if (parts.rest != null) {
+    if (parts.rest instanceof Command.ApplySetup setup) {
+      leaves.addAll(setup.changes());
+    } else if (parts.rest != null) {
       leaves.add(parts.rest);
     }
     return leaves;
@@ -117,6 +119,7 @@ public final class CommandTraversal {
       case Command.OfSession session -> Parts.simple(session);
       case Command.OfPolicy policy -> Parts.simple(policy);
       case Command.OfRules rules -> Parts.simple(rules);
+      case Command.ApplySetup setup -> Parts.simple(setup); // its changes can fail separately
       case Command.OfCluster cluster -> Parts.simple(cluster);
       case Command.Purge purge -> Parts.simple(purge);
       case Command.Reap reap -> Parts.simple(reap);

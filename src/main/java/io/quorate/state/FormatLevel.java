@@ -215,6 +215,9 @@ public final class FormatLevel {
   /** Rules may name a team. */
   public static final int TEAMS = 12;
 
+  /** Adds {@link Command.ApplySetup}. */
+  public static final int SETUP = 13;
+
   private FormatLevel() {}
 
   /** Returns the digest function that consistency checks use at {@code level}. */

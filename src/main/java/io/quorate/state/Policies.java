@@ -7,6 +7,7 @@ import io.quorate.state.tree.ZPath;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -217,6 +218,15 @@ public final class Policies {
       changed.add(-found - 1, policy);
     }
     return new Policies(changed).withClosed(closed);
+  }
+
+  /** Returns these policies without those at {@code removed}, and with {@code added}. */
+  public Policies withAll(List<Policy> added, List<ZPath> removed) {
+    var byPath = new TreeMap<String, Policy>(Policies::compare);
+    Stream.concat(Arrays.stream(policies), added.stream())
+        .forEach(policy -> byPath.put(policy.path.toString(), policy));
+    removed.forEach(path -> byPath.remove(path.toString()));
+    return new Policies(List.copyOf(byPath.values())).withClosed(closed);
   }
 
   public Policies without(ZPath path) {

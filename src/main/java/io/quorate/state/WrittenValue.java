@@ -116,6 +116,9 @@ public record WrittenValue(
 
   /** Visits every value of {@code command}, without looking up its rules. */
   public static void forEach(Command command, Consumer<WrittenValue> visitor) {
+    if (CommandTraversal.unguarded(command) instanceof Command.ApplySetup) {
+      return; // it creates only folders
+    }
     for (Command leaf : CommandTraversal.clientLeaves(command)) {
       switch (leaf) {
         case Command.Create create -> visit(create, create.data(), visitor);

@@ -4,8 +4,8 @@
  * on those before it: {@code connection}, {@code exchange} (request and response), {@code access},
  * {@code handler} and {@code description}.
  *
- * <p>On top of them, each resource has its own package, on which no other depends. Start with
- * {@code znode}.
+ * <p>On top of them, each resource has its own package, on which no other depends, except that
+ * {@code setup} uses {@code rules}. Start with {@code znode}.
  */
 @NullMarked
 package io.quorate.protocol.http;

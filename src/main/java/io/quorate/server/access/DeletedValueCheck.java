@@ -37,10 +37,7 @@ public final class DeletedValueCheck {
         before,
         change.root(),
         old -> {
-          if (isAffected.test(old.path())
-              && isDeleted(old, after)
-              && isClientData(old)
-              && becomesPublic(old, before, after)) {
+          if (isAffected.test(old.path()) && isPublished(old, before, after)) {
             values.add(old.valueId());
           }
           return true;
@@ -60,6 +57,10 @@ public final class DeletedValueCheck {
               && Readers.ofPolicy(after, root).isEveryone();
       case AccessChange.OfZnodes znodes -> !openedPaths(before, after, znodes).isEmpty();
     };
+  }
+
+  boolean isPublished(OldValues.Version old, State before, State after) {
+    return isDeleted(old, after) && isClientData(old) && becomesPublic(old, before, after);
   }
 
   private static Set<ZPath> openedPaths(State before, State after, AccessChange.OfZnodes change) {

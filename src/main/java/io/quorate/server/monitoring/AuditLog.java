@@ -182,35 +182,46 @@ public final class AuditLog {
 
   /**
    * Logs an applied change of a policy or of rules at every level except off, because no history
-   * has the old ones.
+   * has the old ones. A setup is logged change by change.
    *
    * @param before the state directly before the command
    * @param after the state directly after it
    */
-  public void logChange(Protocol protocol, Submission submission, State before, State after) {
+  public void logChange(
+      Protocol protocol, Submission submission, Outcome outcome, State before, State after) {
     if (isOff() || isInternal(submission.author())) {
       return;
     }
-    Command command = CommandTraversal.unguarded(submission.command());
-    Change change =
-        switch (command) {
-          case Command.OfPolicy policy ->
-              new PolicyChange(
-                  before.policies().at(policy.path()), after.policies().at(policy.path()));
-          case Command.OfRules rules ->
-              new RuleChange(before.rules().at(rules.scope()), after.rules().at(rules.scope()));
-          default -> null;
-        };
-    sink.add(
-        new Event(
-            protocol,
-            submission.author().identities(),
-            sessionOf(submission),
-            CommandNames.of(command),
-            path(command),
-            after.zxid(),
-            OK,
-            change));
+    List<Command> commands = CommandTraversal.leaves(submission.command());
+    List<Outcome> outcomes =
+        outcome instanceof Outcome.MultiResult setup ? setup.results() : List.of(outcome);
+    for (int i = 0; i < commands.size(); i++) {
+      Command command = commands.get(i);
+      String result = resultName(outcomes.get(i));
+      Change change = result.equals(OK) ? changeOf(command, before, after) : null;
+      if (change != null || level != AuditLevel.REFUSED || isDenial(result)) {
+        sink.add(
+            new Event(
+                protocol,
+                submission.author().identities(),
+                sessionOf(submission),
+                CommandNames.of(command),
+                path(command),
+                result.equals(OK) ? after.zxid() : 0,
+                result,
+                change));
+      }
+    }
+  }
+
+  private static @Nullable Change changeOf(Command command, State before, State after) {
+    return switch (command) {
+      case Command.OfPolicy policy ->
+          new PolicyChange(before.policies().at(policy.path()), after.policies().at(policy.path()));
+      case Command.OfRules rules ->
+          new RuleChange(before.rules().at(rules.scope()), after.rules().at(rules.scope()));
+      default -> null;
+    };
   }
 
   /**

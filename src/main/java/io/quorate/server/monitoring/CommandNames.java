@@ -53,6 +53,7 @@ public final class CommandNames {
           entry(Command.RemovePolicy.class, "RemovePolicy"),
           entry(Command.SetRules.class, "SetRules"),
           entry(Command.RemoveRules.class, "RemoveRules"),
+          entry(Command.ApplySetup.class, "ApplySetup"),
           entry(Command.Promote.class, "Promote"),
           entry(Command.PurgeZnodes.class, "PurgeZnodes"),
           entry(Command.PurgeKeys.class, "PurgeKeys"),

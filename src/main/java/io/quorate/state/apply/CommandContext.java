@@ -23,6 +23,7 @@ import io.quorate.state.kept.VersionStore;
 import io.quorate.state.mvcc.ApplyContext;
 import io.quorate.state.mvcc.KeyMap;
 import io.quorate.state.mvcc.KeyRange;
+import io.quorate.state.rules.QuotaUsage;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.Rules;
 import io.quorate.state.rules.Usage;
@@ -37,6 +38,7 @@ import io.quorate.state.tree.ZooVector;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,17 +76,49 @@ final class CommandContext {
   private @Nullable ZnodeTree savepoint;
 
   CommandContext(StateDraft draft, Author author) {
+    this(draft, author, new SecondaryIndexes(draft));
+    budget.beginCommand();
+  }
+
+  private CommandContext(StateDraft draft, Author author, SecondaryIndexes indexes) {
     this.draft = draft;
     this.author = author;
     this.zxid = draft.zxid + 1;
     this.timeMs = draft.timeMs;
     this.tree = draft.tree;
-    this.indexes = new SecondaryIndexes(draft);
+    this.indexes = indexes;
     this.sessions = draft.sessions;
     this.revisionBefore = draft.keys.revision();
     this.budget = draft.budget;
     this.quotas = draft.quotaUsage.isEmpty() ? null : new QuotaTracker(draft);
-    budget.beginCommand();
+  }
+
+  /**
+   * Applies a part of the command that changes only znodes, under the rules that the draft has now.
+   * If it is rejected or exceeds a quota, only that part is rolled back. A command that has parts
+   * must change no znode outside them.
+   */
+  Outcome applyPart(Function<CommandContext, Outcome> applier) {
+    setSavepoint();
+    QuotaUsage usageBefore = draft.quotaUsage;
+    var part = new CommandContext(draft, author, new SecondaryIndexes(indexes));
+    part.enforcesRuleQuotas = true;
+    part.setSavepoint();
+    Outcome outcome = applier.apply(part);
+    if (!outcome.isRejection() && part.findQuotaExcess() instanceof QuotaTracker.Excess excess) {
+      outcome = excess.rejection();
+    }
+    if (outcome.isRejection()) {
+      part.rollBack();
+      draft.quotaUsage = usageBefore;
+      return outcome;
+    }
+    changes.addAll(part.changes);
+    indexes.replaceWith(part.indexes);
+    if (part.quotas != null) {
+      part.quotas.commitTo(draft);
+    }
+    return outcome;
   }
 
   /** Writes the changes of a successful command to the draft, and returns its result. */

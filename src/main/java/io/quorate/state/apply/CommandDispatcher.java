@@ -99,6 +99,7 @@ final class CommandDispatcher {
       case Command.OfSession session -> new SessionApplier(context).apply(session);
       case Command.OfPolicy policy -> new PolicyApplier(context, draft).apply(policy);
       case Command.OfRules rules -> new RuleApplier(context, draft).apply(rules);
+      case Command.ApplySetup setup -> new SetupApplier(context, draft, setup).apply();
       case Command.Purge purge -> new PurgeApplier(context, draft).apply(purge);
       case Command.OfCluster clusterCommand ->
           new ClusterApplier(context, draft).validate(clusterCommand); // dispatch applies it

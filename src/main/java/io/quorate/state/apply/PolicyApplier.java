@@ -10,6 +10,7 @@ import io.quorate.state.Policies;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -37,22 +38,49 @@ final class PolicyApplier {
       return rejection;
     }
     List<Acl.Entry> grants = context.resolveAcl(set.grants());
-    if (grants.isEmpty()) {
-      return Rejections.invalidAcl(
-          set.path(),
-          set.grants(),
-          context.level(),
-          "the grants are empty, malformed or too long, or use the auth scheme without an"
-              + " authenticated identity");
+    return grants.isEmpty()
+        ? invalidGrants(set)
+        : storeWithinLimits(
+            draft.policies.with(new Policies.Policy(set.path(), new Acl(grants))), set.path());
+  }
+
+  /** Applies the authorized changes of a setup together, in linear time. */
+  Outcome applyAll(List<Command.OfPolicy> changes) {
+    var added = new ArrayList<Policies.Policy>();
+    var removed = new ArrayList<ZPath>();
+    for (Command.OfPolicy change : changes) {
+      if (change instanceof Command.SetPolicy set) {
+        List<Acl.Entry> grants = context.resolveAcl(set.grants());
+        if (grants.isEmpty()) {
+          return invalidGrants(set);
+        }
+        added.add(new Policies.Policy(set.path(), new Acl(grants)));
+      } else {
+        removed.add(change.path());
+      }
     }
-    Policies changed = draft.policies.with(new Policies.Policy(set.path(), new Acl(grants)));
+    return changes.isEmpty()
+        ? Outcome.DONE
+        : storeWithinLimits(draft.policies.withAll(added, removed), null);
+  }
+
+  private Rejected invalidGrants(Command.SetPolicy set) {
+    return Rejections.invalidAcl(
+        set.path(),
+        set.grants(),
+        context.level(),
+        "the grants are empty, malformed or too long, or use the auth scheme without an"
+            + " authenticated identity");
+  }
+
+  private Outcome storeWithinLimits(Policies changed, @Nullable ZPath path) {
     boolean fullCapacity =
         context.level() < FormatLevel.OPERATOR_POLICY_RESERVE
             || context.author().identities().contains(Identity.SUPER);
     if (!changed.areWithinLimits(draft.policies, fullCapacity)) {
       return Rejected.of(
           ErrorCode.TOOLARGE,
-          set.path(),
+          path,
           "policy limit exceeded: the cluster allows "
               + Policies.MAX_COUNT
               + " policies with "

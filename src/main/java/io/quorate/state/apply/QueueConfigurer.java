@@ -296,18 +296,22 @@ final class QueueConfigurer {
     if (rejection == null
         && deadLetterQueue != null
         && !deadLetterAcls.tryNarrow(queue, deadLetterQueue)) {
-      return Rejected.of(
-          ErrorCode.CONFLICT,
-          deadLetterQueue,
-          "the dead-letter queue "
-              + deadLetterQueue
-              + " admits clients that "
-              + queue
-              + " denies: give both the same ACL and policy, or use another path");
+      return tooOpen(queue, deadLetterQueue);
     }
     return rejection == null
         ? new Outcome.Updated(queue, context.existing(queue).stat())
         : rejection;
+  }
+
+  static Rejected tooOpen(ZPath queue, ZPath deadLetterQueue) {
+    return Rejected.of(
+        ErrorCode.CONFLICT,
+        deadLetterQueue,
+        "the dead-letter queue "
+            + deadLetterQueue
+            + " admits clients that "
+            + queue
+            + " denies: give both the same ACL and policy, or use another path");
   }
 
   private @Nullable Rejected authorizeDeadLetterQueue(ZPath deadLetterQueue) {

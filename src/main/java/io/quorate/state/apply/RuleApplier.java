@@ -7,6 +7,7 @@ import io.quorate.state.KeyPermissions;
 import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.RulePermissions;
+import io.quorate.state.SetupScope;
 import io.quorate.state.State;
 import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.rules.Quota;
@@ -16,7 +17,10 @@ import io.quorate.state.rules.Rules;
 import io.quorate.state.rules.Usage;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Applies the commands that set and remove {@link Rules}. */
@@ -52,11 +56,62 @@ final class RuleApplier {
 
   private Outcome set(Command.SetRules set) {
     Rules changed = draft.rules.with(set.scope(), set.rules());
+    var keeper = new VersionKeeper(draft, changed);
+    Rejected rejection = checkLimits(changed, set.path());
+    if (rejection == null) {
+      rejection = prepare(set, changed, keeper);
+    }
+    return rejection == null ? store(set.scope(), changed, keeper) : rejection;
+  }
+
+  /**
+   * Applies the changes of a setup together, so that no version is dropped which the resulting
+   * rules keep.
+   *
+   * @param changes of subtrees, in depth-first order
+   * @param changed the rules after them
+   * @return the changes that are impossible. Unless there is none, nothing was changed
+   */
+  Map<Command, Rejected> applyAll(List<Command.OfRules> changes, Rules changed) {
+    var keeper = new VersionKeeper(draft, changed);
+    var rejections = new LinkedHashMap<Command, Rejected>();
+    for (Command.OfRules change : changes) {
+      Rejected rejection = authorize(change.scope());
+      if (rejection == null && change instanceof Command.SetRules set) {
+        rejection = prepare(set, changed, keeper);
+      }
+      if (rejection != null) {
+        rejections.put(change, rejection);
+        if (context.checkBudget() != null) {
+          break; // the budget says nothing about the remaining changes
+        }
+      }
+    }
+    if (!rejections.isEmpty() || changes.isEmpty()) {
+      return rejections;
+    }
+    List<ZPath> keeping =
+        changes.stream()
+            .filter(change -> keepsVersions(draft.rules.at(change.scope())))
+            .map(change -> Objects.requireNonNull(change.path()))
+            .toList();
+    new SetupScope(keeping).roots().forEach(root -> keeper.trim(new RuleScope.Subtree(root)));
+    for (Command.OfRules change : changes.reversed()) {
+      updateCoverage(change.scope(), changed, keeper);
+      if (enforceKeptLimit(changed.at(change.scope()), keeper) instanceof Rejected rejection) {
+        return Map.of(change, rejection);
+      }
+    }
+    commit(changes.stream().map(Command.OfRules::scope).toList(), changed, keeper);
+    return Map.of();
+  }
+
+  @Nullable Rejected checkLimits(Rules changed, @Nullable ZPath path) {
     boolean fullCapacity = context.author().identities().contains(Identity.SUPER);
     if (!changed.areWithinLimits(draft.rules, fullCapacity)) {
       return Rejected.of(
           ErrorCode.TOOLARGE,
-          set.path(),
+          path,
           "rule limit exceeded: the cluster allows "
               + Rules.MAX_COUNT
               + " rules with "
@@ -65,6 +120,11 @@ final class RuleApplier {
               + (fullCapacity ? "" : ", half of that for non-operators")
               + ": remove some, or cover several paths with one pattern");
     }
+    return null;
+  }
+
+  /** Does the work that grows with the data in the scope, and changes only {@code keeper}. */
+  private @Nullable Rejected prepare(Command.SetRules set, Rules changed, VersionKeeper keeper) {
     Rejected denial = authorizeKeptLimit(set, changed);
     if (denial != null) {
       return denial;
@@ -76,15 +136,11 @@ final class RuleApplier {
         return overBudget;
       }
     }
-    var keeper = new VersionKeeper(draft, changed);
     if (keepsVersions(changed.at(set.scope()))) {
       keeper.track(set.scope(), context.zxid());
-      Rejected overBudget = checkBudget(set, "start keeping their versions");
-      if (overBudget != null) {
-        return overBudget;
-      }
+      return checkBudget(set, "start keeping their versions");
     }
-    return store(set.scope(), changed, keeper);
+    return null;
   }
 
   /** A lower limit drops the versions of enclosing rules too, so it needs their permission. */
@@ -158,21 +214,31 @@ final class RuleApplier {
   private Outcome store(RuleScope scope, Rules changed, VersionKeeper keeper) {
     if (keepsVersions(draft.rules.at(scope))) {
       keeper.trim(scope);
-      if (!keepsVersions(changed.at(scope))) {
-        keeper.endCoverage(scope);
-      }
-    } else if (keepsVersions(changed.at(scope)) && draft.level >= FormatLevel.KEPT_COVERAGE) {
-      keeper.startCoverage(scope, context.zxid());
     }
+    updateCoverage(scope, changed, keeper);
     Rejected rejection = enforceKeptLimit(changed.at(scope), keeper);
     if (rejection != null) {
       return rejection;
     }
+    commit(List.of(scope), changed, keeper);
+    return Outcome.DONE;
+  }
+
+  private void updateCoverage(RuleScope scope, Rules changed, VersionKeeper keeper) {
+    boolean keptBefore = keepsVersions(draft.rules.at(scope));
+    boolean keeps = keepsVersions(changed.at(scope));
+    if (keptBefore && !keeps) {
+      keeper.endCoverage(scope);
+    } else if (keeps && !keptBefore && draft.level >= FormatLevel.KEPT_COVERAGE) {
+      keeper.startCoverage(scope, context.zxid());
+    }
+  }
+
+  private void commit(List<RuleScope> scopes, Rules changed, VersionKeeper keeper) {
     draft.kept = keeper.result();
-    updateQuotaUsage(draft.rules.at(scope), changed.at(scope));
+    scopes.forEach(scope -> updateQuotaUsage(draft.rules.at(scope), changed.at(scope)));
     draft.rules = changed;
     context.consumeZxid();
-    return Outcome.DONE;
   }
 
   /** Returns a rejection if the limit cannot be reached in one command, else null. */

@@ -25,11 +25,23 @@ final class SecondaryIndexes {
     lockNodes = draft.lockNodes;
   }
 
+  SecondaryIndexes(SecondaryIndexes original) {
+    ephemerals = original.ephemerals;
+    reapable = original.reapable;
+    lockNodes = original.lockNodes;
+  }
+
   /** Writes the indexes to the draft after the command has succeeded. */
   void commitTo(StateDraft draft) {
     draft.ephemerals = ephemerals;
     draft.reapable = reapable;
     draft.lockNodes = lockNodes;
+  }
+
+  void replaceWith(SecondaryIndexes other) {
+    ephemerals = other.ephemerals;
+    reapable = other.reapable;
+    lockNodes = other.lockNodes;
   }
 
   void replaceWith(State other) {

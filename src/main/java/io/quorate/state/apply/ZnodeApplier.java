@@ -15,6 +15,7 @@ import io.quorate.state.State;
 import io.quorate.state.apply.AclInheritance.Role;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.FolderType;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.Lifetime;
@@ -268,6 +269,13 @@ final class ZnodeApplier {
   private @Nullable Rejected createContainers(ZPath path, Acl acl) {
     claims.onRecipeOperation();
     return createMissing(path, Lifetime.CONTAINER, acl, context.marker(RecipeZnodes.MARKER));
+  }
+
+  /** Creates an empty folder and its ancestors where missing. The ancestors inherit their ACL. */
+  @Nullable Rejected createFolder(ZPath path, Acl acl) {
+    String type = FolderType.CONTENT_TYPE;
+    Rejected rejection = createMissing(path.parent(), Lifetime.PERSISTENT, Acl.UNSPECIFIED, type);
+    return rejection != null ? rejection : createMissing(path, Lifetime.PERSISTENT, acl, type);
   }
 
   private @Nullable Rejected createMissing(

@@ -4,6 +4,7 @@ import io.quorate.state.Command;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.LockNode;
 import io.quorate.state.Precondition;
+import io.quorate.state.SetupScope;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.DefaultAcl;
 import io.quorate.state.bytes.ByteReader;
@@ -168,6 +169,7 @@ final class CommandCodec {
         writeCondition(out, remove);
         RuleCodec.write(out.writeByte(91), remove.scope());
       }
+      case Command.ApplySetup setup -> writeSetup(out.writeByte(110), setup);
       case Command.Promote promote ->
           write(out.writeByte(95).writeSigned(promote.minZxid()), promote.removal());
       case Command.PurgeZnodes purge -> ValueCodec.write(out.writeByte(92), purge.root());
@@ -245,6 +247,18 @@ final class CommandCodec {
             .writeVarint(set.maxItems());
       }
     }
+  }
+
+  private static void writeSetup(ByteWriter out, Command.ApplySetup setup) {
+    out.writeVarint(setup.scope().roots().size());
+    setup.scope().roots().forEach(root -> ValueCodec.write(out, root));
+    for (List<? extends Command> changes :
+        List.of(setup.policies(), setup.rules(), setup.folders(), setup.queues())) {
+      out.writeVarint(changes.size());
+      changes.forEach(change -> write(out, change));
+    }
+    out.writeFixed64(setup.expectedHash());
+    out.writeByte(setup.mode() == Command.SetupMode.REVOKING ? 1 : 0);
   }
 
   private static void writeCondition(ByteWriter out, Command.OfRules change) {
@@ -480,6 +494,7 @@ final class CommandCodec {
               throw new MalformedException("a precondition is not followed by a rule change");
         };
       }
+      case 110 -> readSetup(in);
       case 95 -> new Command.Promote(in.readSigned(), readCommand(in));
       case 92 -> new Command.PurgeZnodes(ValueCodec.readPath(in));
       case 93 ->
@@ -487,6 +502,33 @@ final class CommandCodec {
               new KeyRange(ValueCodec.readRequiredBytes(in), Optional.ofNullable(in.readBytes())));
       default -> readOp(kind, in);
     };
+  }
+
+  private static Command readSetup(ByteReader in) throws MalformedException {
+    var roots = new ArrayList<ZPath>();
+    for (int left = in.readCount(); left > 0; left--) {
+      roots.add(ValueCodec.readPath(in));
+    }
+    List<Command.OfPolicy> policies = readChanges(in, Command.OfPolicy.class);
+    List<Command.OfRules> rules = readChanges(in, Command.OfRules.class);
+    List<Command.Create> folders = readChanges(in, Command.Create.class);
+    List<Command.SetQueue> queues = readChanges(in, Command.SetQueue.class);
+    long hash = in.readFixed64();
+    var mode = in.readBoolean() ? Command.SetupMode.REVOKING : Command.SetupMode.STRICT;
+    return new Command.ApplySetup(
+        new SetupScope(roots), hash, mode, policies, rules, folders, queues);
+  }
+
+  private static <C> List<C> readChanges(ByteReader in, Class<C> kind) throws MalformedException {
+    var changes = new ArrayList<C>();
+    for (int left = in.readCount(); left > 0; left--) {
+      Command change = readCommand(in);
+      if (!kind.isInstance(change)) {
+        throw new MalformedException("a setup has a change of the wrong kind");
+      }
+      changes.add(kind.cast(change));
+    }
+    return changes;
   }
 
   private static Command.Op readOp(int kind, ByteReader in) throws MalformedException {

@@ -8,6 +8,7 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -151,5 +152,22 @@ public record KeptVersions(
       last = version.value();
     }
     return null;
+  }
+
+  /** Returns the number of values of znodes that these versions have, and {@code later} lacks. */
+  public long countDroppedIn(KeptVersions later) {
+    var dropped = new AtomicLong();
+    znodes()
+        .forEach(
+            Bytes.utf8("/"),
+            (name, timeline) ->
+                dropped.addAndGet(countValues(timeline) - countValues(later.znodes().get(name))));
+    return dropped.get();
+  }
+
+  private static long countValues(@Nullable Timeline<Znode> timeline) {
+    return timeline == null
+        ? 0
+        : timeline.versions().stream().filter(version -> version.value() != null).count();
   }
 }

@@ -7,7 +7,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -169,6 +171,24 @@ public final class Rules {
   /** Returns the next version, in which {@code scope} has no rules. */
   public Rules without(RuleScope scope) {
     return replace(scope, null);
+  }
+
+  /**
+   * Like {@link #with} or, for an empty list, {@link #without} for each subtree in turn, but builds
+   * the indexes only once.
+   */
+  public Rules withAll(SequencedMap<RuleScope, List<Rule>> subtreeRules) {
+    var entries = new ArrayList<>(subtrees.entries());
+    entries.removeIf(entry -> subtreeRules.containsKey(entry.set().scope()));
+    long next = version;
+    for (Map.Entry<RuleScope, List<Rule>> change : subtreeRules.entrySet()) {
+      next++;
+      if (!change.getValue().isEmpty()) {
+        entries.add(Entry.of(new RuleSet(change.getKey(), change.getValue(), next)));
+      }
+    }
+    entries.sort(Comparator.comparing(Entry::prefix));
+    return new Rules(next, new ScopeIndex(entries), keyPrefixes);
   }
 
   private Rules replace(RuleScope scope, @Nullable RuleSet set) {

@@ -114,7 +114,7 @@ final class ApiErrors {
 
   /** Reads whose work has no fixed limit that fits in every heap. */
   private static final Set<String> GROWING_READS =
-      Set.of("/diff", "/service-health", "/services", "/services/{name}");
+      Set.of("/diff", "/service-health", "/services", "/services/{name}", "/setup");
 
   private ApiErrors() {}
 

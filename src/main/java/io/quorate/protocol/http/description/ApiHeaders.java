@@ -161,6 +161,7 @@ final class ApiHeaders {
           "setPolicy",
           "changeGrants",
           "removePolicy",
+          "exportSetup",
           "changeSettings" ->
           add(response, "Quorate-Warning");
       case "watch" -> add(response, "Quorate-Access");

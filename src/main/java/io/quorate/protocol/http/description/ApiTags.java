@@ -29,6 +29,7 @@ final class ApiTags {
           tag("keys", "The etcd key-value store, over HTTP."),
           tag("policies", "Access policies for subtrees, and identities."),
           tag("rules", "Schemas, secrets and kept versions for subtrees and key prefixes."),
+          tag("setup", "Plan, apply and export the policies, rules and queues of subtrees."),
           tag("cluster", "Membership, settings, backups and mirroring."),
           tag("diagnostics", "Health and metrics of a member, for operators."),
           tag("migration", "Migrate from or to ZooKeeper."));

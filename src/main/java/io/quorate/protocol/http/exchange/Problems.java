@@ -41,6 +41,7 @@ public final class Problems {
           case Command.DeleteTree deleteTree -> OptionalLong.of(settings.maxDeleteTree());
           case Command.OfPolicy policy -> OptionalLong.empty(); // two limits apply
           case Command.SetRules rules -> OptionalLong.empty();
+          case Command.ApplySetup setup -> OptionalLong.empty();
           default -> OptionalLong.of(settings.maxDataBytes());
         };
     return of(withHint(rejected, command), caller, limit);
@@ -174,7 +175,7 @@ public final class Problems {
       case Problem problem -> problem;
       case WorkRejectedException e -> of(e);
       case IllegalPathException e -> Problem.badArguments(detail);
-      case NotAppliedException e -> notApplied(e, detail);
+      case NotAppliedException e -> of(e);
       case HistoricalTrees.BusyException e ->
           new Problem(429, "THROTTLEDOP", detail).header("Retry-After", SHORT_RETRY_SECONDS);
       case IndeterminateException e ->
@@ -205,7 +206,8 @@ public final class Problems {
     };
   }
 
-  private static Problem notApplied(NotAppliedException e, String detail) {
+  public static Problem of(NotAppliedException e) {
+    String detail = String.valueOf(e.getMessage());
     return switch (e.reason()) {
       case NO_QUORUM, STOPPING, STALLED, DIVERGED ->
           new Problem(503, "CONNECTIONLOSS", detail).header("Retry-After", SHORT_RETRY_SECONDS);

@@ -12,6 +12,7 @@ import io.quorate.server.access.PermittedGains;
 import io.quorate.state.tree.ZPath;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,16 +64,19 @@ public final class WiderAccessDecision {
    */
   public void require(GainReport report, ZPath root, String prevention) {
     if (!permitted.permits(report)) {
-      throw new Problem(
-              409,
-              "WIDERACCESS",
-              "%s; %s, or pass %s=true"
-                  .formatted(
-                      String.join("; ", findings(report)),
-                      String.join(", and ", remedies(report, root, prevention)),
-                      PARAMETER))
-          .with("gains", GainSchemas.document(report));
+      throw rejection(report, String.join(", and ", remedies(report, root, prevention)));
     }
+  }
+
+  /** Like {@link #require}, but returns the error, with {@code remedy} as its only advice. */
+  public Optional<Problem> findRejection(GainReport report, String remedy) {
+    return permitted.permits(report) ? Optional.empty() : Optional.of(rejection(report, remedy));
+  }
+
+  private Problem rejection(GainReport report, String remedy) {
+    String detail =
+        "%s; %s, or pass %s=true".formatted(String.join("; ", findings(report)), remedy, PARAMETER);
+    return new Problem(409, "WIDERACCESS", detail).with("gains", GainSchemas.document(report));
   }
 
   private List<String> findings(GainReport report) {

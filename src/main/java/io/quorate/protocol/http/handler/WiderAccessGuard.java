@@ -15,6 +15,7 @@ import io.quorate.server.access.DeletedValueCheck;
 import io.quorate.server.access.GainReport;
 import io.quorate.server.access.ReadGains;
 import io.quorate.server.access.RequeuedItems;
+import io.quorate.server.access.SetupGains;
 import io.quorate.state.Command;
 import io.quorate.state.Migration;
 import io.quorate.state.Precondition;
@@ -28,6 +29,7 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -280,8 +282,40 @@ public final class WiderAccessGuard {
     }
   }
 
+  /**
+   * Returns the error of each change of {@code setup} whose {@link SetupGains} are not permitted.
+   */
+  public Map<Command, Problem> checkSetup(
+      RequestTarget target,
+      WriteOptions options,
+      State before,
+      State after,
+      Command.ApplySetup setup) {
+    var decision = WiderAccessDecision.of(target);
+    var rejections = new IdentityHashMap<Command, Problem>();
+    if (!decision.permitsAll()) {
+      List<Identity> author = options.caller().identities();
+      search(before, () -> SetupGains.of(before, after, setup, author, deletedValueCheck))
+          .forEach(
+              (change, report) ->
+                  decision
+                      .findRejection(report, remedyFor(change))
+                      .ifPresent(problem -> rejections.put(change, problem)));
+    }
+    return rejections;
+  }
+
+  private static String remedyFor(Command change) {
+    String purge = GainTexts.purgeCommand(Objects.requireNonNull(change.path()));
+    return (change instanceof Command.SetPolicy
+            ? "grant less, or"
+            : "first move the data or remove it with \"quorate delete --recursive\", and")
+        + " have an operator erase its old values with "
+        + purge;
+  }
+
   /** Runs a search whose work grows with the size of {@code state}, or throws a 429. */
-  static GainReport search(State state, Supplier<GainReport> search) {
+  static <T> T search(State state, Supplier<T> search) {
     long bytes =
         state.history().weightBytes() + state.tree().weightBytes() + state.kept().weightBytes();
     return RequestWork.releasing(

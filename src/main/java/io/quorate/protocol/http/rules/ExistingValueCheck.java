@@ -11,6 +11,7 @@ import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.mvcc.KeyValue;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
+import io.quorate.state.rules.RuleSet;
 import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
@@ -25,9 +26,9 @@ import java.util.List;
  * Finds the values in a scope that violate its new rules. It validates one value at a time, so that
  * writes are validated in between, and skips those that the caller may not read.
  */
-final class ExistingValueCheck {
+public final class ExistingValueCheck {
   static final int MAX_VISITED = 100_000;
-  static final Duration MAX_DURATION = Duration.ofSeconds(10);
+  public static final Duration MAX_DURATION = Duration.ofSeconds(10);
 
   private final ValueValidator validator;
   private final State state;
@@ -56,9 +57,19 @@ final class ExistingValueCheck {
       RuleScope scope,
       List<Rule> rules) {
     // The other rules matter only for which values are secret.
-    var check =
-        new ExistingValueCheck(validator, state, identities, state.rules().with(scope, rules));
-    if (rules.stream().anyMatch(Rule::validates)) {
+    return run(validator, state, identities, state.rules().with(scope, rules), scope);
+  }
+
+  /** Returns the report for the rules that {@code scope} has in {@code changed}. */
+  public static RuleSchemas.ExistingValues run(
+      ValueValidator validator,
+      State state,
+      List<Identity> identities,
+      Rules changed,
+      RuleScope scope) {
+    var check = new ExistingValueCheck(validator, state, identities, changed);
+    if (changed.at(scope) instanceof RuleSet set
+        && set.rules().stream().anyMatch(Rule::validates)) {
       switch (scope) {
         case RuleScope.Subtree subtree -> check.checkSubtree(subtree);
         case RuleScope.KeyPrefix keys -> check.checkKeys(keys);

@@ -11,17 +11,11 @@ import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.apply.StateMachine;
-import io.quorate.state.kept.Timeline;
-import io.quorate.state.kept.VersionStore;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.Rules;
-import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
-import io.quorate.state.tree.Znode;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -81,21 +75,6 @@ record RuleChangePreview(Rules rules, long droppedVersions) {
       }
       state = DryRun.asServed(applied.state(), before);
     }
-    return new RuleChangePreview(
-        state.rules(), countDropped(before.kept().znodes(), state.kept().znodes()));
-  }
-
-  private static long countDropped(VersionStore<Znode> before, VersionStore<Znode> after) {
-    var dropped = new AtomicLong();
-    before.forEach(
-        Bytes.utf8("/"),
-        (name, timeline) -> dropped.addAndGet(oldValues(timeline) - oldValues(after.get(name))));
-    return dropped.get();
-  }
-
-  private static long oldValues(@Nullable Timeline<Znode> timeline) {
-    return timeline == null
-        ? 0
-        : timeline.versions().stream().filter(version -> version.value() != null).count();
+    return new RuleChangePreview(state.rules(), before.kept().countDroppedIn(state.kept()));
   }
 }

@@ -122,6 +122,18 @@ public final class RuleDocuments {
         usage == null ? null : usage.count());
   }
 
+  /** Returns the fields of a rule that differ from their default. */
+  public static JsonNode withoutDefaults(Rule rule) {
+    var fields = (ObjectNode) Json.MAPPER.readTree(Json.bytes(write(rule)));
+    if (!rule.secret()) {
+      fields.remove("secret");
+    }
+    if (rule.keepVersions() == 0) {
+      fields.remove("keepVersions");
+    }
+    return fields;
+  }
+
   static RuleSchemas.Rule write(Rule rule) {
     return new RuleSchemas.Rule(
         Objects.toString(rule.match(), null),

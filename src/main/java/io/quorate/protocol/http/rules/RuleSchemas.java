@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /** Request and response bodies of the rule endpoints. */
-final class RuleSchemas {
+public final class RuleSchemas {
   private static final String MATCH =
       "A glob for names relative to the path or prefix, with * ** ? and {a,b}. Default: all.";
   private static final String FORMAT =
@@ -49,7 +49,7 @@ final class RuleSchemas {
   private RuleSchemas() {}
 
   @Schema(name = "Rule")
-  record Rule(
+  public record Rule(
       @Schema(description = MATCH) @Nullable String match,
       @Schema(
               description = FORMAT,
@@ -128,7 +128,7 @@ final class RuleSchemas {
   @Schema(
       name = "ExistingValues",
       requiredProperties = {"checked", "unreadable", "complete", "invalidCount", "invalid"})
-  record ExistingValues(
+  public record ExistingValues(
       int checked,
       @Schema(description = "Values that were skipped because the caller may not read them.")
           int unreadable,

@@ -1,0 +1,69 @@
+package io.quorate.protocol.http.setup;
+
+import io.quorate.config.BooleanText;
+import io.quorate.protocol.http.exchange.Problem;
+import java.util.List;
+import java.util.stream.IntStream;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * A value in a setup, whose errors point at it. A number or a flag may be given as text, and a
+ * single value stands for a list of one, as in YAML.
+ *
+ * @param name the key under which a mapping has the value
+ * @param pointer as in RFC 6901
+ */
+record Field(String name, JsonNode json, String pointer) {
+  static String pointer(String parent, String name) {
+    return parent + "/" + name.replace("~", "~0").replace("/", "~1");
+  }
+
+  Problem error(String detail) {
+    return Problem.badArguments(detail).with("pointer", pointer);
+  }
+
+  Problem unknown(String expected) {
+    return error("unknown field \"%.100s\"; expected %s".formatted(name, expected));
+  }
+
+  List<Field> fields(String expected) {
+    if (!json.isObject()) {
+      throw error("expected " + expected);
+    }
+    return json.propertyStream()
+        .map(field -> new Field(field.getKey(), field.getValue(), pointer(pointer, field.getKey())))
+        .toList();
+  }
+
+  List<Field> elements() {
+    if (!json.isArray()) {
+      return List.of(this);
+    }
+    return IntStream.range(0, json.size())
+        .mapToObj(index -> new Field(name, json.get(index), pointer + "/" + index))
+        .toList();
+  }
+
+  String text() {
+    if (json.isContainer()) {
+      throw error("expected a single value; if it has brackets or braces, put it in quotes");
+    } else if (json.isNull()) {
+      throw error("expected a value");
+    }
+    return json.asString();
+  }
+
+  boolean flag() {
+    return BooleanText.parse(text()).orElseThrow(() -> error("expected true or false"));
+  }
+
+  long number(long min, long max) {
+    // In YAML 1.1, a leading zero makes a number octal.
+    String digits = text().replace("_", "");
+    long number = digits.matches("0|[1-9][0-9]{0,17}") ? Long.parseLong(digits) : -1;
+    if (number < min || number > max) {
+      throw error("expected a whole number from " + min + " to " + max);
+    }
+    return number;
+  }
+}

@@ -1,0 +1,196 @@
+package io.quorate.protocol.http.setup;
+
+import io.quorate.protocol.http.rules.RuleDocuments;
+import io.quorate.state.Command;
+import io.quorate.state.Command.ApplySetup;
+import io.quorate.state.Command.SetQueue;
+import io.quorate.state.ItemQueue;
+import io.quorate.state.Policies.Policy;
+import io.quorate.state.State;
+import io.quorate.state.rules.Rule;
+import io.quorate.state.rules.RuleScope;
+import io.quorate.state.rules.RuleSet;
+import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.FolderType;
+import io.quorate.state.tree.Identity;
+import io.quorate.state.tree.Lifetime;
+import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+
+/** Turns the differences between a setup and a state into a command. */
+final class SetupDiff {
+  /** Lets 1 equal 1.0, because YAML and JSON libraries differ in how they write a number. */
+  private static final Comparator<JsonNode> BY_VALUE =
+      (a, b) -> a.equals(b) || (a.isNumber() && b.isNumber() && isSameNumber(a, b)) ? 0 : 1;
+
+  private SetupDiff() {}
+
+  /**
+   * @param deletes whether to remove the policies and rules that the setup covers but lacks
+   */
+  static ApplySetup between(State state, Setup setup, List<Identity> caller, boolean deletes) {
+    List<Command.OfPolicy> policies = policyChanges(state, setup, deletes);
+    State target = withPolicies(state, policies);
+    boolean revokes =
+        policies.stream()
+            .map(Command.OfPolicy::path)
+            .anyMatch(path -> !Grants.at(state, path).minus(Grants.at(target, path)).isEmpty());
+    // Apply denies the change of an unreadable queue, so its settings cannot be guessed.
+    Predicate<ZPath> isUnreadable =
+        path ->
+            state.find(path) != null
+                && !state.isAllowedAt(Acl.READ, caller, path)
+                && !target.isAllowedAt(Acl.READ, caller, path);
+    List<SetQueue> queues =
+        setup.queues().values().stream()
+            .filter(
+                set -> isUnreadable.test(set.queue()) || !set.equals(queueAt(state, set.queue())))
+            .toList();
+    return new ApplySetup(
+        setup.scope(),
+        setup.scope().hashOf(state),
+        revokes ? Command.SetupMode.REVOKING : Command.SetupMode.STRICT,
+        policies,
+        ruleChanges(state, setup, deletes),
+        folders(state, setup, queues),
+        queues);
+  }
+
+  /** Returns {@code state} with only its policies changed. */
+  static State withPolicies(State state, List<Command.OfPolicy> changes) {
+    var added = new ArrayList<Policy>();
+    var removed = new ArrayList<ZPath>();
+    for (Command.OfPolicy change : changes) {
+      if (change instanceof Command.SetPolicy(ZPath path, Acl grants)) {
+        added.add(new Policy(path, grants));
+      } else {
+        removed.add(change.path());
+      }
+    }
+    return state.withPolicies(state.policies().withAll(added, removed));
+  }
+
+  private static List<Command.OfPolicy> policyChanges(State state, Setup setup, boolean deletes) {
+    var changes = new ArrayList<Command.OfPolicy>();
+    setup
+        .policies()
+        .forEach(
+            (path, grants) -> {
+              if (!hasPolicy(state, path, grants)) {
+                changes.add(new Command.SetPolicy(path, grants.toAcl()));
+              }
+            });
+    for (Policy stored : setup.scope().policiesIn(state)) {
+      if (deletes && !setup.policies().containsKey(stored.path())) {
+        changes.add(new Command.RemovePolicy(stored.path()));
+      }
+    }
+    return changes;
+  }
+
+  static boolean hasPolicy(State state, ZPath path, Grants grants) {
+    return state.policies().at(path) instanceof Policy stored
+        && Grants.of(stored.grants()).equals(grants);
+  }
+
+  private static List<Command.OfRules> ruleChanges(State state, Setup setup, boolean deletes) {
+    var wanted = new TreeMap<ZPath, List<Rule>>(ZPath.DEPTH_FIRST);
+    if (deletes) {
+      setup.scope().rulesIn(state).keySet().forEach(path -> wanted.put(path, List.of()));
+    }
+    wanted.putAll(setup.rules());
+    var changes = new ArrayList<Command.OfRules>();
+    wanted.forEach(
+        (path, rules) -> {
+          var scope = new RuleScope.Subtree(path);
+          List<Rule> stored = rulesAt(state, scope);
+          if (!onlyIn(rules, stored).isEmpty() || !onlyIn(stored, rules).isEmpty()) {
+            changes.add(
+                rules.isEmpty()
+                    ? new Command.RemoveRules(scope)
+                    : new Command.SetRules(scope, rules));
+          }
+        });
+    return changes;
+  }
+
+  static List<Rule> rulesAt(State state, RuleScope scope) {
+    return state.rules().at(scope) instanceof RuleSet set ? set.rules() : List.of();
+  }
+
+  /**
+   * Returns the fields of the rules that {@code others} lack. The order of fields does not count.
+   */
+  static List<JsonNode> onlyIn(List<Rule> rules, List<Rule> others) {
+    if (rules.equals(others)) {
+      return List.of();
+    }
+    List<JsonNode> known = others.stream().map(RuleDocuments::withoutDefaults).toList();
+    return rules.stream()
+        .map(RuleDocuments::withoutDefaults)
+        .filter(rule -> known.stream().noneMatch(other -> isSame(rule, other)))
+        .toList();
+  }
+
+  static boolean isSame(JsonNode a, JsonNode b) {
+    return a.equals(BY_VALUE, b);
+  }
+
+  private static boolean isSameNumber(JsonNode a, JsonNode b) {
+    return (a.isFloatingPointNumber() || b.isFloatingPointNumber())
+        && a.numberValue().doubleValue() == b.numberValue().doubleValue();
+  }
+
+  /** Returns the stored settings of a queue, or their defaults. */
+  static SetQueue queueAt(State state, ZPath path) {
+    ItemQueue.Config config =
+        state.find(path) instanceof Znode node
+            ? ItemQueue.Config.of(path, node, state.level())
+            : ItemQueue.Config.DEFAULT;
+    return new SetQueue(path, config.maxAttempts(), config.deadLetterQueue(), config.maxItems());
+  }
+
+  /**
+   * Returns the creations of the missing paths. Those that {@code queues} need are first, so that
+   * no other takes their place in a quota.
+   */
+  static List<Command.Create> folders(State state, Setup setup, Collection<SetQueue> queues) {
+    var needed = new TreeSet<ZPath>(ZPath.DEPTH_FIRST);
+    for (SetQueue set : queues) {
+      needed.add(set.queue());
+      Optional.ofNullable(set.deadLetterQueue()).ifPresent(needed::add);
+    }
+    Predicate<ZPath> isNeeded =
+        path -> needed.ceiling(path) instanceof ZPath next && next.isWithin(path);
+    return Stream.concat(needed.stream(), setup.paths().stream())
+        .distinct()
+        .filter(path -> state.find(path) == null)
+        .sorted(Comparator.comparing(isNeeded.negate()::test).thenComparing(ZPath.DEPTH_FIRST))
+        .map(path -> folder(path, setup))
+        .toList();
+  }
+
+  /** A path with grants is open, so that its policy alone decides. Any other inherits its ACL. */
+  private static Command.Create folder(ZPath path, Setup setup) {
+    return new Command.Create(
+        path.parent(),
+        path.name(),
+        Command.Naming.EXACT,
+        Bytes.EMPTY,
+        FolderType.CONTENT_TYPE,
+        setup.policies().containsKey(path) ? Acl.OPEN : Acl.UNSPECIFIED,
+        Lifetime.PERSISTENT,
+        Command.Parents.CREATED);
+  }
+}

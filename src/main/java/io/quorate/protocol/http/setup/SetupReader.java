@@ -1,0 +1,240 @@
+package io.quorate.protocol.http.setup;
+
+import io.quorate.protocol.http.exchange.Json;
+import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.protocol.http.rules.RuleDocuments;
+import io.quorate.state.Command;
+import io.quorate.state.Command.SetQueue;
+import io.quorate.state.ItemQueue;
+import io.quorate.state.Policies;
+import io.quorate.state.RulePermissions;
+import io.quorate.state.SetupScope;
+import io.quorate.state.State;
+import io.quorate.state.rules.Rule;
+import io.quorate.state.rules.RuleScope;
+import io.quorate.state.rules.RuleSet;
+import io.quorate.state.tree.Identity;
+import io.quorate.state.tree.IllegalPathException;
+import io.quorate.state.tree.ZPath;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Parses one setup, and rejects what would not have the effect that it seems to. Not thread-safe.
+ */
+final class SetupReader {
+  private static final String SECTIONS = "grants, inherit, rules or queue";
+  private static final String QUEUE_FIELDS = "maxAttempts, dead or maxItems";
+  private static final String RULE_FIELDS =
+      "match, format, schema, secret, keepVersions, maxKeptBytes, maxBytes, maxCount or team";
+  private static final int MAX_ATTEMPTS = 1_000_000;
+  private static final int MAX_ITEMS = 10_000_000;
+
+  /** No deeper znode can be created. */
+  private static final int MAX_DEPTH = 500;
+
+  /** A glob, a wildcard of Vault, or the variable of a template. */
+  private static final Pattern PLACEHOLDER =
+      Pattern.compile("\\*|/\\+(/|$)|\\{[^{}/]*,|\\$\\{|\\{\\{");
+
+  /** The same in a rule's match, which is a glob. */
+  private static final Pattern PLACEHOLDER_IN_MATCH =
+      Pattern.compile("(^|/)\\+(/|$)|\\$\\{|\\{\\{[^,]*}}");
+
+  private final State state;
+  private final List<Identity> caller;
+  private final GrantsReader grantsReader;
+  private final TreeSet<ZPath> paths = new TreeSet<>(ZPath.DEPTH_FIRST);
+  private final Map<ZPath, Map<String, Integer>> ownGrants = new TreeMap<>(ZPath.DEPTH_FIRST);
+  private final Set<ZPath> notInheriting = new HashSet<>();
+  private final Map<ZPath, List<Rule>> rules = new TreeMap<>(ZPath.DEPTH_FIRST);
+  private final Map<ZPath, SetQueue> queues = new TreeMap<>(ZPath.DEPTH_FIRST);
+  private final Set<ZPath> deadLetterQueues = new HashSet<>();
+
+  private SetupReader(State state, List<Identity> caller) {
+    this.state = state;
+    this.caller = caller;
+    this.grantsReader = new GrantsReader(state, caller);
+  }
+
+  /**
+   * @param state has the names that are accepted as they are, so that an export can be applied
+   * @throws Problem with the pointer to the first error
+   */
+  static Setup read(JsonNode body, State state, List<Identity> caller) {
+    var reader = new SetupReader(state, caller);
+    new Field("", body, "")
+        .fields("a mapping of paths such as /teams/shop")
+        .forEach(reader::readEntry);
+    var scope = new SetupScope(List.copyOf(reader.paths));
+    return new Setup(scope, reader.paths, reader.policies(), reader.rules, reader.queues);
+  }
+
+  /** Each policy has a copy of the inherited grants, so a small body can exceed any limit. */
+  private Map<ZPath, Grants> policies() {
+    var policies = new TreeMap<ZPath, Grants>(ZPath.DEPTH_FIRST);
+    long chars = 0;
+    for (Map.Entry<ZPath, Map<String, Integer>> own : ownGrants.entrySet()) {
+      ZPath path = own.getKey();
+      Grants base = notInheriting.contains(path) ? Grants.NONE : Grants.inherited(policies, path);
+      Grants grants = base.with(own.getValue());
+      policies.put(path, grants);
+      chars += grants.toAcl().chars();
+      if (chars > Policies.MAX_CHARS) {
+        throw Problem.tooLarge(
+            "with the inherited grants, the policies exceed the cluster's limit of %d characters; grant to groups"
+                .formatted(Policies.MAX_CHARS));
+      }
+    }
+    return policies;
+  }
+
+  private void readEntry(Field entry) {
+    ZPath path = path(entry.name(), entry);
+    paths.add(path);
+    if (entry.json().isNull()) {
+      return;
+    }
+    for (Field section : entry.fields(SECTIONS)) {
+      switch (section.name()) {
+        case "grants" -> ownGrants.put(path, grantsReader.read(section));
+        case "inherit" -> {
+          if (!section.flag()) {
+            notInheriting.add(path);
+          }
+        }
+        case "rules" -> rules.put(path, rules(path, section));
+        case "queue" -> queues.put(path, queue(path, section));
+        default -> throw section.unknown(SECTIONS);
+      }
+    }
+    if (notInheriting.contains(path) && !ownGrants.containsKey(path)) {
+      throw entry.error("\"inherit: false\" needs grants; \"grants: {}\" grants nothing");
+    }
+  }
+
+  private ZPath path(String text, Field source) {
+    if (!text.startsWith("/")) {
+      throw source.error("expected a path that begins with a slash; check the indentation");
+    }
+    if (text.length() > 1 && text.endsWith("/")) {
+      throw source.error(text + " ends with a slash, as after an unset variable; omit the slash");
+    }
+    ZPath path;
+    try {
+      path = ZPath.of(text);
+    } catch (IllegalPathException e) {
+      throw source.error(String.valueOf(e.getMessage()));
+    }
+    if (path.depth() > MAX_DEPTH) {
+      throw source.error("a path has at most " + MAX_DEPTH + " segments");
+    }
+    if (PLACEHOLDER.matcher(text).find() && !hasValueWithin(path)) {
+      throw source.error(
+          "a path is no pattern or template, so %s would be a literal name; list each path, or use a rule's match"
+              .formatted(text));
+    }
+    return path;
+  }
+
+  private boolean hasValueWithin(ZPath root) {
+    if (!SetupScope.mayAdminister(state, caller, root, Command.SetupMode.REVOKING)) {
+      return false;
+    }
+    var found = new AtomicBoolean();
+    new SetupScope(List.of(root))
+        .forEachZnode(state, (path, node) -> found.compareAndSet(false, node.dataLength() > 0));
+    return found.get();
+  }
+
+  private List<Rule> rules(ZPath path, Field section) {
+    var scope = new RuleScope.Subtree(path);
+    List<Rule> read = section.elements().stream().map(rule -> rule(scope, rule)).toList();
+    try {
+      if (!read.isEmpty()) {
+        RuleSet.check(scope, read);
+      }
+    } catch (IllegalArgumentException e) {
+      throw section.error(String.valueOf(e.getMessage()));
+    }
+    return read;
+  }
+
+  private Rule rule(RuleScope scope, Field mapping) {
+    ObjectNode rule = Json.MAPPER.createObjectNode();
+    for (Field field : mapping.fields("a rule such as {keepVersions: 20}, or [] for none")) {
+      String name = field.name();
+      switch (name) {
+        case "match" -> rule.put(name, match(scope, field));
+        case "format", "team", "maxBytes", "maxKeptBytes" -> rule.put(name, field.text());
+        case "schema" -> rule.set(name, schema(field));
+        case "secret" -> rule.put(name, field.flag());
+        case "keepVersions" -> rule.put(name, field.number(0, Rule.MAX_KEEP_VERSIONS));
+        case "maxCount" -> rule.put(name, field.number(1, Rule.MAX_QUOTA));
+        case "schemaFile" ->
+            throw field.error("a member reads no file; send its content as schema");
+        default -> throw field.unknown(RULE_FIELDS);
+      }
+    }
+    try {
+      return RuleDocuments.read(scope, rule).getFirst();
+    } catch (Problem problem) {
+      throw problem.with("pointer", mapping.pointer());
+    }
+  }
+
+  private String match(RuleScope scope, Field field) {
+    String match = field.text();
+    if (PLACEHOLDER_IN_MATCH.matcher(match).find() && !isStoredMatch(scope, match)) {
+      throw field.error(
+          "match is a glob with * ** ? and {a,b}, in which + and variables are literal");
+    }
+    return match;
+  }
+
+  private boolean isStoredMatch(RuleScope scope, String match) {
+    return RulePermissions.mayAdminister(state, caller, scope)
+        && state.rules().at(scope) instanceof RuleSet stored
+        && stored.rules().stream().anyMatch(rule -> match.equals(String.valueOf(rule.match())));
+  }
+
+  private static JsonNode schema(Field field) {
+    if (!field.json().isObject() && !field.json().isBoolean()) {
+      throw field.error(
+          "expected a JSON Schema such as {\"type\":\"object\"}, or a schemaFile with one");
+    }
+    return field.json();
+  }
+
+  private SetQueue queue(ZPath path, Field section) {
+    int maxAttempts = 0;
+    ZPath dead = null;
+    int maxItems = ItemQueue.Config.DEFAULT_MAX_ITEMS;
+    for (Field field : section.fields(QUEUE_FIELDS + ", or {} for the defaults")) {
+      switch (field.name()) {
+        case "maxAttempts" -> maxAttempts = (int) field.number(0, MAX_ATTEMPTS);
+        case "dead" -> dead = path(field.text(), field);
+        case "maxItems" -> maxItems = (int) field.number(1, MAX_ITEMS);
+        default -> throw field.unknown(QUEUE_FIELDS);
+      }
+    }
+    if (path.isRoot()) {
+      throw section.error("the root znode cannot be a queue");
+    } else if ((dead == null) != (maxAttempts == 0)) {
+      throw section.error("maxAttempts and dead, the dead-letter queue, must be set together");
+    } else if (dead != null && (path.isWithin(dead) || dead.isWithin(path))) {
+      throw section.error("the dead-letter queue must not be at, above or below " + path);
+    } else if (dead != null && !deadLetterQueues.add(dead)) {
+      throw section.error("2 queues cannot share the dead-letter queue " + dead);
+    }
+    return new SetQueue(path, maxAttempts, dead, maxItems);
+  }
+}

@@ -1,0 +1,227 @@
+package io.quorate.protocol.http.setup;
+
+import io.quorate.protocol.http.exchange.Json;
+import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.protocol.http.setup.SetupSchemas.Change;
+import io.quorate.protocol.http.setup.SetupSchemas.KeptAccess;
+import io.quorate.protocol.http.setup.SetupSchemas.Omission;
+import io.quorate.protocol.http.setup.SetupSchemas.Outside;
+import io.quorate.protocol.http.setup.SetupSchemas.Warning;
+import io.quorate.state.Command;
+import io.quorate.state.Command.ApplySetup;
+import io.quorate.state.Command.SetQueue;
+import io.quorate.state.ErrorCode;
+import io.quorate.state.Policies.Policy;
+import io.quorate.state.SetupScope;
+import io.quorate.state.State;
+import io.quorate.state.rules.Rule;
+import io.quorate.state.tree.Identity;
+import io.quorate.state.tree.ZPath;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Describes the changes of a setup for its reviewer, and the access that they leave in place. */
+record SetupReport(Setup setup, State before, State after, List<Identity> caller) {
+  List<Change> changes(List<Command> applied) {
+    return applied.stream()
+        .filter(change -> !(change instanceof Command.Create))
+        .sorted(Comparator.comparing(SetupPlanner::pathOf, ZPath.DEPTH_FIRST))
+        .map(this::describe)
+        .toList();
+  }
+
+  List<Omission> omissions(Map<Command, Problem> omitted) {
+    var omissions = new ArrayList<Omission>();
+    omitted.forEach(
+        (change, problem) -> {
+          ZPath path = SetupPlanner.pathOf(change);
+          if (!isFolderOverQuota(change, problem)) {
+            omissions.add(
+                new Omission(
+                    sectionOf(change),
+                    path.toString(),
+                    problem.code(),
+                    String.valueOf(problem.getMessage()),
+                    setup.pointerTo(path)));
+          }
+        });
+    omissions.sort(Comparator.comparing(Omission::path).thenComparing(Omission::section));
+    return omissions;
+  }
+
+  /** A missing path that exceeds a quota is only a warning. */
+  List<Warning> skippedFolders(Map<Command, Problem> omitted) {
+    var warnings = new ArrayList<Warning>();
+    omitted.forEach(
+        (change, problem) -> {
+          ZPath path = SetupPlanner.pathOf(change);
+          if (isFolderOverQuota(change, problem) && warnings.size() < DataWarnings.MAX_LISTED) {
+            warnings.add(
+                new Warning(
+                    problem.getMessage() + "; apply does not create " + path,
+                    setup.pointerTo(path)));
+          }
+        });
+    return warnings;
+  }
+
+  private static boolean isFolderOverQuota(Command change, Problem problem) {
+    return change instanceof Command.Create
+        && problem.code().equals(ErrorCode.QUOTAEXCEEDED.name());
+  }
+
+  private static String sectionOf(Command change) {
+    return switch (change) {
+      case Command.OfPolicy policy -> "policy";
+      case Command.OfRules rules -> "rules";
+      case SetQueue queue -> "queue";
+      default -> "path";
+    };
+  }
+
+  private Change describe(Command change) {
+    ZPath path = SetupPlanner.pathOf(change);
+    var details = new ArrayList<String>();
+    boolean isNew;
+    if (change instanceof Command.OfRules rules) {
+      List<Rule> old = SetupDiff.rulesAt(before, rules.scope());
+      List<Rule> changed = SetupDiff.rulesAt(after, rules.scope());
+      isNew = old.isEmpty();
+      SetupDiff.onlyIn(old, changed).forEach(rule -> details.add("- " + rule));
+      SetupDiff.onlyIn(changed, old).forEach(rule -> details.add("+ " + rule));
+    } else if (change instanceof SetQueue set) {
+      SetQueue old = SetupDiff.queueAt(before, path);
+      isNew = !QueueProbe.hasSettings(old);
+      if (!isNew) {
+        details.add("- " + Json.MAPPER.writeValueAsString(SetupSchemas.Queue.of(old)));
+      }
+      details.add("+ " + Json.MAPPER.writeValueAsString(SetupSchemas.Queue.of(set)));
+    } else {
+      isNew = before.policies().at(path) == null;
+      if (change instanceof Command.SetPolicy set) {
+        details.addAll(Grants.of(set.grants()).describe("grants %s %s"));
+      }
+      details.addAll(accessChanges(path));
+    }
+    boolean isRemoval =
+        change instanceof Command.RemovePolicy || change instanceof Command.RemoveRules;
+    String action = isRemoval ? "remove" : "change";
+    return new Change(isNew ? "add" : action, sectionOf(change), path.toString(), details);
+  }
+
+  private List<String> accessChanges(ZPath path) {
+    if (isGovernedByHiddenPolicy(before, path) || isGovernedByHiddenPolicy(after, path)) {
+      return List.of("you may not see the policy above, and so not who gains or loses access");
+    }
+    var lines =
+        new ArrayList<>(
+            Grants.at(after, path).minus(Grants.at(before, path)).describe("%s gains %s"));
+    lines.addAll(lostAt(path).describe("%s loses %s"));
+    if (lines.isEmpty()) {
+      lines.add("no identity gains or loses access");
+    }
+    if (path.isRoot()) {
+      lines.add("while etcd authentication is disabled, this policy governs all etcd keys too");
+    }
+    return lines;
+  }
+
+  private boolean isGovernedByHiddenPolicy(State state, ZPath path) {
+    return state.policies().nearest(path) instanceof Policy policy
+        && !setup.scope().covers(policy.path())
+        && !before.mayListPolicy(caller, policy.path());
+  }
+
+  private Grants lostAt(ZPath path) {
+    return Grants.at(before, path).minus(Grants.at(after, path));
+  }
+
+  /** Returns the permissions that are lost above a policy that the setup lacks, and kept in it. */
+  List<KeptAccess> keptAccess(ApplySetup command) {
+    var losses = new HashMap<ZPath, Grants>();
+    command.policies().forEach(change -> losses.put(change.path(), lostAt(change.path())));
+    var kept = new ArrayList<KeptAccess>();
+    for (Policy policy : unlistedPolicies()) {
+      var lostAbove = new ArrayList<Grants>();
+      for (ZPath path = policy.path(); !path.isRoot(); path = path.parent()) {
+        Optional.ofNullable(losses.get(path.parent())).ifPresent(lostAbove::add);
+      }
+      Grants.of(policy.grants())
+          .permissions()
+          .forEach(
+              (who, mask) -> {
+                int lost =
+                    lostAbove.stream()
+                        .mapToInt(grants -> grants.maskOf(who))
+                        .reduce(0, (a, b) -> a | b);
+                if ((mask & lost) != 0) {
+                  kept.add(
+                      new KeptAccess(
+                          policy.path().toString(),
+                          Grants.withoutHash(who),
+                          Json.permissions(mask & lost)));
+                }
+              });
+    }
+    return kept;
+  }
+
+  private List<Policy> unlistedPolicies() {
+    return setup.scope().policiesIn(after).stream()
+        .filter(policy -> !setup.policies().containsKey(policy.path()))
+        .toList();
+  }
+
+  /** Returns the policies and rules within {@code root} that the setup does not cover. */
+  List<Outside> outside(ZPath root) {
+    var subtree = new SetupScope(List.of(root));
+    Predicate<ZPath> isOutside =
+        path ->
+            !setup.scope().covers(path)
+                && SetupScope.mayAdminister(before, caller, path, Command.SetupMode.REVOKING);
+    return Stream.concat(
+            subtree.policiesIn(before).stream()
+                .map(Policy::path)
+                .filter(isOutside)
+                .map(path -> new Outside("policy", path.toString())),
+            subtree.rulesIn(before).keySet().stream()
+                .filter(isOutside)
+                .map(path -> new Outside("rules", path.toString())))
+        .toList();
+  }
+
+  /** Returns the policies and rules that stay in effect although the setup lacks them. */
+  List<Warning> unlisted() {
+    String remedy = " that the file lacks stay in effect, unless you pass --delete";
+    return Stream.of(
+            listing("policies" + remedy, unlistedPolicies().stream().map(Policy::path)),
+            listing(
+                "rules" + remedy,
+                setup.scope().rulesIn(after).keySet().stream()
+                    .filter(path -> !setup.rules().containsKey(path))),
+            listing(
+                "policies outside the file's paths",
+                before.policies().all().stream()
+                    .map(Policy::path)
+                    .filter(
+                        path -> !setup.scope().covers(path) && before.mayListPolicy(caller, path))))
+        .flatMap(Optional::stream)
+        .toList();
+  }
+
+  private static Optional<Warning> listing(String text, Stream<ZPath> paths) {
+    List<String> all = paths.map(ZPath::toString).toList();
+    int listed = Math.min(all.size(), DataWarnings.MAX_LISTED);
+    String more = listed < all.size() ? " and " + (all.size() - listed) + " more" : "";
+    return all.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new Warning(text + ": " + String.join(", ", all.subList(0, listed)) + more, null));
+  }
+}
