@@ -113,6 +113,7 @@ BODIES: dict[str, list[Any]] = {
     "POST /secrets/match": [{"paths": ["$path"]}],
     "PUT /services/{name}/{id}": [{"address": "127.0.0.1", "port": 2, "metadata": {"zone": "a"}}],
     "PUT /services/{name}/{id}/failure": [{"address": "127.0.0.1", "port": 2, "output": "refused"}],
+    "POST /setup": [{}],
     "PATCH /services/{name}/{id}": [{"enabled": False}],
     "POST /sessions": [{"timeout": "30s"}],
     "POST /txn": [

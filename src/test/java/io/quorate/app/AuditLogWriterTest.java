@@ -162,6 +162,25 @@ class AuditLogWriterTest {
             "oldGrants:[group:shop:write],newGrants:[]");
   }
 
+  @Test
+  void setupIsLoggedChangeByChange() throws IOException {
+    try (var writer = writer(1 << 20, () -> true);
+        WebServer server = WebServer.start()) {
+      server.member.coordinator().setAuditLog(new AuditLog(AuditLevel.REFUSED, writer));
+      String setup =
+          "{'/a':{'grants':{'group:a':['read']},'rules':{'secret':true}},'/a/b':{'grants':{}}}";
+      server.http().as("admin:secret").post("/setup", setup.replace('\'', '"'));
+      await().ignoreExceptions().until(() -> lines().size() == 3);
+    }
+
+    assertThat(lines().stream().map(line -> line.replace("\"", "")))
+        .satisfiesExactly(
+            line -> assertThat(line).contains("SetPolicy", "path:/a,", "newGrants:[group:a:read]"),
+            line ->
+                assertThat(line).contains("SetPolicy", "path:/a/b,", "newGrants:[group:a:read]"),
+            line -> assertThat(line).contains("SetRules", "path:/a,", "secret:true"));
+  }
+
   /** The commands are pipelined, and the large schemas exceed the memory limit of the queue. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})

@@ -83,6 +83,7 @@ public final class Clients {
             new QueueWorkload(requests, recipes),
             new LifetimeWorkload(requests, sessions),
             new PathLengthWorkload(requests),
+            new SetupWorkload(requests),
             new ZnodeWatchClient(requests, znodes),
             new KeyWatchClient(requests, keys));
     workloads.forEach(

@@ -26,6 +26,9 @@ import java.util.List;
 final class ObjectOverhead {
   private static final long ZNODE_BYTES = 350;
 
+  /** A policy with its path and its first grant. */
+  private static final long POLICY_BYTES = 3L * HeapBytes.ACL_ENTRY_BYTES;
+
   /** A key with its event in the history, or a lease. */
   private static final long KEY_BYTES = 250;
 
@@ -68,7 +71,8 @@ final class ObjectOverhead {
               + requeue.items().size()
                   * znodeBytes(lengthOf(requeue.destination()), Lifetime.PERSISTENT, state);
       case Command.OfQueue queue -> recipeBytes(queue.queue(), state);
-      case Command.SetPolicy set -> 2L * lengthOf(set.path()) + HeapBytes.of(set.grants());
+      case Command.SetPolicy set ->
+          POLICY_BYTES + 2L * lengthOf(set.path()) + HeapBytes.of(set.grants());
       case Command.ChangeGrants change ->
           2L * lengthOf(change.path()) + HeapBytes.of(GrantChanges.apply(change, state.policies()));
       case Command.SetRules set -> set.rules().stream().mapToLong(ObjectOverhead::ruleBytes).sum();

@@ -99,11 +99,12 @@ final class RuleApplier {
     for (Command.OfRules change : changes.reversed()) {
       updateCoverage(change.scope(), changed, keeper);
       if (enforceKeptLimit(changed.at(change.scope()), keeper) instanceof Rejected rejection) {
-        return Map.of(change, rejection);
+        rejections.put(change, rejection);
+        return rejections;
       }
     }
     commit(changes.stream().map(Command.OfRules::scope).toList(), changed, keeper);
-    return Map.of();
+    return rejections;
   }
 
   @Nullable Rejected checkLimits(Rules changed, @Nullable ZPath path) {

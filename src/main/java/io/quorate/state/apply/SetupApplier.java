@@ -11,10 +11,10 @@ import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,8 +105,12 @@ final class SetupApplier {
 
   /** A dead-letter queue has one source, so its old source releases it first. */
   private Outcome configureQueues(CommandContext all) {
-    var sources = new HashMap<@Nullable ZPath, ZPath>();
-    setup.queues().forEach(set -> sources.put(set.deadLetterQueue(), set.queue()));
+    var sources = new TreeMap<ZPath, ZPath>();
+    for (Command.SetQueue set : setup.queues()) {
+      if (set.deadLetterQueue() instanceof ZPath dead) {
+        sources.put(dead, set.queue());
+      }
+    }
     var queues = new QueueConfigurer(all, znodesOf(all));
     for (Command.SetQueue set : setup.queues()) {
       ZPath dead = queues.configOf(set.queue()).deadLetterQueue();

@@ -8,7 +8,6 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -156,13 +155,13 @@ public record KeptVersions(
 
   /** Returns the number of values of znodes that these versions have, and {@code later} lacks. */
   public long countDroppedIn(KeptVersions later) {
-    var dropped = new AtomicLong();
+    long[] dropped = {0};
     znodes()
         .forEach(
             Bytes.utf8("/"),
             (name, timeline) ->
-                dropped.addAndGet(countValues(timeline) - countValues(later.znodes().get(name))));
-    return dropped.get();
+                dropped[0] += countValues(timeline) - countValues(later.znodes().get(name)));
+    return dropped[0];
   }
 
   private static long countValues(@Nullable Timeline<Znode> timeline) {

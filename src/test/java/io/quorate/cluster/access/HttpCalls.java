@@ -205,6 +205,7 @@ final class HttpCalls {
         .replace("\"/app", "\"/" + subject)
         .replace("\"prefix\":\"app/", "\"prefix\":\"" + subject)
         .replace("\"/config/shop", "\"/" + subject)
+        .replace("\"/teams/shop", "\"/" + subject)
         .replace("SELECT path, size", "SELECT path, text")
         .replace("\"dryRun\":true", "\"dryRun\":false")
         .replaceAll("\"https?://[^\"]*\"", "\"http://" + self + "\"")

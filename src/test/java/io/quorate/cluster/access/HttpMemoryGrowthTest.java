@@ -65,7 +65,7 @@ class HttpMemoryGrowthTest {
   private static final Set<String> STREAMING =
       words(
           """
-          backup export keyHistory keyStatus listServiceHealth listServiceTargets listServices
+          backup export exportSetup keyHistory keyStatus listServiceHealth listServiceTargets listServices
           readHistory readService readServiceHealth readTree setRules watch
           """);
 
@@ -155,6 +155,8 @@ class HttpMemoryGrowthTest {
           request.withParameter("path", "/services").withParameter("dryRun", "true");
       case "removePolicy" ->
           request.withParameter("path", "/services/alpha").withParameter("dryRun", "true");
+      case "applySetup" ->
+          json(request.withParameter("dryRun", "true"), "{'/alpha':{'rules':{'keepVersions':1}}}");
       case "setRules" -> json(request.withParameter("dryRun", "true"), "{'format':'json'}");
       default -> request;
     };

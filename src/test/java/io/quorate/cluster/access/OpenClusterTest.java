@@ -71,9 +71,12 @@ class OpenClusterTest {
   /** Reads whose audit record names no path, because they may scan all of them. */
   private static final Set<String> SCANS = Set.of("query", "queryCsv");
 
-  /** Writes whose documented default path is the root, which they change without its subtree. */
+  /**
+   * Writes whose documented default path is the root, which they change without its subtree. That
+   * of a setup only selects what is reported.
+   */
   private static final List<String> ROOT_BY_DEFAULT =
-      List.of("add", "create", "put", "putText", "setAcl", "setCounter");
+      List.of("add", "applySetup", "create", "put", "putText", "setAcl", "setCounter");
 
   private final List<AuditLog.Event> events = new CopyOnWriteArrayList<>();
   private final WebServer web =

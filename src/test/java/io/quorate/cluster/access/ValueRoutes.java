@@ -40,6 +40,7 @@ final class ValueRoutes {
           restore | POST /restore {'path':'$ROOT','at':'$OLD_ZXID'}
           restoreKeys | POST /keys/restore {'prefix':'k','revision':$REVISION}
           setRules | PUT /rules?path=$ROOT {'keepVersions':3}
+          applySetup | POST /setup?delete=true {'$ROOT':{}}
           removeRules | DELETE /rules?path=$ROOT
           purgeHistory | DELETE /history?path=$PATH
           addOrTake | POST /queues/r/queue $VALUE
@@ -89,6 +90,7 @@ final class ValueRoutes {
           setPolicy | PUT /policies?path=$RECIPE&allow-lockout=true {'grants':$GRANTS}
           changeGrants | PATCH /policies?path=$ROOT&allow-lockout=true {'add':$GRANTS}
           removePolicy | DELETE /policies?path=$ROOT
+          applySetup | POST /setup {'$ROOT':{'grants':{'world:anyone':['all']}}}
           changeSettings | PATCH /cluster/settings {'closed':$CLOSED}
           """);
 
@@ -138,6 +140,7 @@ final class ValueRoutes {
           listChildren | GET /children?path=$ROOT
           readStat | GET /stat?path=$LIVE
           readAcl | GET /acl?path=$LIVE
+          exportSetup | GET /setup?path=$ROOT
           readHistory | GET /history?path=$OLD_PATH
           readQueue | GET /queues/r/queue
           listServices | GET /services

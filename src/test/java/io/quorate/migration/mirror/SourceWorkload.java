@@ -18,6 +18,7 @@ import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
+import io.quorate.testing.Setups;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -142,13 +143,10 @@ final class SourceWorkload {
             ? new RuleScope.Subtree(random.nextBoolean() ? path : path.parent())
             : new RuleScope.KeyPrefix(random.nextBoolean() ? JOINT_KEY : NOT_UTF8);
     return switch (random.nextInt(44)) {
+      case 35 -> setup(path);
       case 36, 37 -> new Command.SetPolicy(random.nextBoolean() ? path : path.parent(), grants());
       case 38, 39 -> new Command.RemovePolicy(random.nextBoolean() ? path : path.parent());
-      case 0, 40, 41 ->
-          new Command.SetRules(
-              scope,
-              RuleDocuments.read(
-                  scope, Json.parse(Json.bytes(RULES.get(random.nextInt(RULES.size()))))));
+      case 0, 40, 41 -> setRules(scope);
       case 1, 42, 43 -> new Command.RemoveRules(scope);
       case 2 -> random.nextInt(4) == 0 ? new Command.PurgeZnodes(path) : create(path);
       case 3 -> createChildren(path, random.nextInt(8) == 0 ? 300 : 15);
@@ -175,6 +173,22 @@ final class SourceWorkload {
                   new Txn.Put(
                       JOINT_KEY, Optional.of(value()), OptionalLong.of(0), Txn.Previous.OMIT)));
     };
+  }
+
+  private Command setRules(RuleScope scope) {
+    List<?> rules = RULES.get(random.nextInt(RULES.size()));
+    return new Command.SetRules(scope, RuleDocuments.read(scope, Json.parse(Json.bytes(rules))));
+  }
+
+  /** Moves a policy to {@code path} from its parent, in one zxid with rules and a new znode. */
+  private Command setup(ZPath path) {
+    return Setups.of(
+        Command.SetupMode.REVOKING,
+        List.of(
+            new Command.RemovePolicy(path.parent()),
+            new Command.SetPolicy(path, grants()),
+            setRules(new RuleScope.Subtree(path)),
+            Setups.folder(path)));
   }
 
   /** Returns grants for a new reader. Half of them deny other readers, and none a write. */

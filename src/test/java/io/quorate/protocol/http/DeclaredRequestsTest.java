@@ -239,6 +239,10 @@ class DeclaredRequestsTest extends WebServerTestBase {
               softly.assertThat(detail(response)).isEqualTo("only \"address\" can be changed");
               continue;
             }
+            if (operation.id().equals("applySetup")) { // its keys are paths
+              softly.assertThat(detail(response)).startsWith("expected a path");
+              continue;
+            }
             var accepted = new TreeSet<>(expectedNames(response));
             Set<String> described = operation.describedFields();
             OTHER_FORM

@@ -147,6 +147,9 @@ class OpenApiConformanceTest {
       client.send("PUT /znodes/ruled {'a':2}");
       client.send("POST /rules/validate?path=/ruled {'a':2}");
       client.send("POST /rules/validate-all {'values':[{'path':'/ruled','data':'1x'}]}");
+      client.send(
+          "POST /setup?dryRun=true {'/ruled':{'grants':{'world:anyone':['all']},'rules':[]}}");
+      client.send("GET /setup");
       client.send("DELETE /rules?path=/ruled");
       client.send("GET /identity");
       client.send("GET /access?path=/a&key=a");

@@ -33,6 +33,7 @@ import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
+import io.quorate.testing.Setups;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -165,7 +166,10 @@ final class ExtremeWorkloads {
         "policies",
         each(i -> new Command.SetPolicy(path(i), acl(i))),
         each(i -> new Command.ChangeGrants(path(i), Acl.OPEN, acl(i))),
-        each(i -> new Command.RemovePolicy(path(i))));
+        each(i -> new Command.RemovePolicy(path(i))),
+        once(
+            Setups.of(
+                Command.SetupMode.STRICT, list(i -> new Command.SetPolicy(path(i), acl(i))))));
   }
 
   /** Fenced writes, because their results may have any size. */

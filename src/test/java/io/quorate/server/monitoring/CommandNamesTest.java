@@ -10,7 +10,7 @@ class CommandNamesTest {
   /** Dashboards and audit queries depend on these. Add names, but change none. */
   private static final String PUBLISHED =
       """
-      AddItem Advance AttachSession Audit ChangeGrants Check CloseSession Configure Count Create Delete
+      AddItem Advance ApplySetup AttachSession Audit ChangeGrants Check CloseSession Configure Count Create Delete
       DeleteTree Done EndLease Enter EnterOnce ExpireSession Fence Guarded Joint KeySteps Leave
       Lend Meet Migrate Multi NewTerm OfKeys OpenSession Promote PurgeKeys PurgeZnodes Put
       RaiseLevel Read Reap RemovePolicy RemoveRules Requeue ReturnItem Sequence SetAcl SetData SetLifetime

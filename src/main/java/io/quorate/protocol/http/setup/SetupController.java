@@ -130,6 +130,7 @@ class SetupController implements SetupApi {
     Map<Command, Problem> omitted = planner.omittedIn(outcome.command(), outcome.outcome());
     var applied = new ArrayList<>(outcome.command().changes());
     applied.removeIf(omitted::containsKey);
+    List<ZPath> created = outcome.command().folders().isEmpty() ? List.of() : plan.created();
     warnings.addAll(report.skippedFolders(omitted));
     if (!deletes) {
       warnings.addAll(report.unlisted());
@@ -139,7 +140,7 @@ class SetupController implements SetupApi {
             etag,
             hasWrites && !isDryRun,
             report.changes(applied),
-            plan.created().stream().map(ZPath::toString).toList(),
+            created.stream().map(ZPath::toString).toList(),
             droppedVersions,
             report.omissions(omitted),
             deletes ? report.outside(root) : List.of(),

@@ -26,6 +26,9 @@ record SetupPreview(ApplySetup command, Outcome outcome, State after, List<ZPath
   private static final int CHANGE_BYTES = 1_000;
 
   static SetupPreview of(ApplySetup command, Submission submission, State state) {
+    if (command.changes().isEmpty()) { // which even a read-only cluster accepts
+      return new SetupPreview(command, new Outcome.MultiResult(true, List.of()), state, List.of());
+    }
     long bytes = (long) command.changes().size() * CHANGE_BYTES;
     // A rule may scan its subtree, and start to keep a version of each znode there.
     long scannedBytes =

@@ -16,6 +16,7 @@ import io.quorate.state.rules.RuleSet;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -149,9 +150,16 @@ final class SetupReader {
     if (!SetupScope.mayAdminister(state, caller, root, Command.SetupMode.REVOKING)) {
       return false;
     }
-    var found = new AtomicBoolean();
-    new SetupScope(List.of(root))
-        .forEachZnode(state, (path, node) -> found.compareAndSet(false, node.dataLength() > 0));
+    var found = new AtomicBoolean(state.find(root) instanceof Znode top && top.dataLength() > 0);
+    state
+        .tree()
+        .forEachBelow(
+            root,
+            null,
+            (path, node) -> {
+              found.compareAndSet(false, node.dataLength() > 0);
+              return !found.get();
+            });
     return found.get();
   }
 

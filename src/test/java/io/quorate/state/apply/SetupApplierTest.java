@@ -1,0 +1,219 @@
+package io.quorate.state.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quorate.state.Command;
+import io.quorate.state.Command.ApplySetup;
+import io.quorate.state.Command.SetupMode;
+import io.quorate.state.FormatLevel;
+import io.quorate.state.LeaderStamp;
+import io.quorate.state.Outcome;
+import io.quorate.state.Policies;
+import io.quorate.state.Precondition;
+import io.quorate.state.State;
+import io.quorate.state.Submission;
+import io.quorate.state.Submission.Author;
+import io.quorate.state.rules.Glob;
+import io.quorate.state.rules.Quota;
+import io.quorate.state.rules.QuotaUsage;
+import io.quorate.state.rules.Rule;
+import io.quorate.state.rules.RuleScope;
+import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.Identity;
+import io.quorate.state.tree.Lifetime;
+import io.quorate.state.tree.ZPath;
+import io.quorate.testing.Setups;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Compares a setup with the single commands that it consists of. */
+class SetupApplierTest {
+  private static final LeaderStamp STAMP = new LeaderStamp(1_000);
+  private static final List<ZPath> PATHS =
+      Stream.of("/a", "/a/a", "/a/a/a", "/a/b", "/b", "/b/a").map(ZPath::of).toList();
+  private static final Author CI =
+      new Author(0, Author.ANY_GENERATION, List.of(new Identity("x509", "CN=ci")));
+  private static final Rule KEEP = new Rule(null, null, null, false, 3);
+
+  private State state = io.quorate.testing.States.atLevel(FormatLevel.NEWEST);
+
+  private Outcome apply(Author author, Command command) {
+    var applied =
+        StateMachine.apply(
+            state, Submission.of(author, command).validatedAt(Long.MAX_VALUE), STAMP);
+    state = applied.state();
+    return applied.result().outcome();
+  }
+
+  private static Command.Put put(ZPath path, String value) {
+    return new Command.Put(
+        path,
+        Bytes.utf8(value),
+        null,
+        Precondition.NONE,
+        Acl.OPEN,
+        Lifetime.PERSISTENT,
+        Command.Parents.CREATED);
+  }
+
+  private static Command setRules(ZPath path, Rule rule) {
+    return new Command.SetRules(new RuleScope.Subtree(path), List.of(rule));
+  }
+
+  @Test
+  void setupHasTheEffectOfTheChangesThatItReportsAsDoneAndARejectedOneHasNone() {
+    var seen = new HashSet<String>();
+    for (long seed = 0; seed < 20; seed++) {
+      var random = new Random(seed);
+      state = io.quorate.testing.States.atLevel(FormatLevel.NEWEST);
+      for (int round = 0; round < 30; round++) {
+        ZPath path = PATHS.get(random.nextInt(PATHS.size()));
+        apply(
+            CI,
+            random.nextInt(3) == 0
+                ? new Command.DeleteTree(path, Precondition.NONE)
+                : put(path, "" + round));
+        seen.add(check(randomSetup(random), "seed " + seed + ", round " + round));
+      }
+    }
+
+    assertThat(seen).containsExactlyInAnyOrder("rejected", "partial", "whole");
+  }
+
+  private ApplySetup randomSetup(Random random) {
+    var changes = new ArrayList<Command>();
+    for (ZPath path : PATHS) {
+      var scope = new RuleScope.Subtree(path);
+      int perms = Acl.ADMIN | (random.nextInt(4) == 0 ? random.nextInt(Acl.ADMIN) : Acl.ALL);
+      if (random.nextInt(3) == 0) {
+        changes.add(
+            state.policies().at(path) != null && random.nextBoolean()
+                ? new Command.RemovePolicy(path)
+                : new Command.SetPolicy(
+                    path, new Acl(List.of(new Acl.Entry(perms, "x509", "CN=ci")))));
+      }
+      if (random.nextInt(3) == 0) {
+        Rule rule =
+            random.nextBoolean()
+                ? KEEP
+                : Rule.of(new Quota(1 + random.nextInt(4), Quota.UNLIMITED));
+        changes.add(
+            state.rules().at(scope) != null && random.nextBoolean()
+                ? new Command.RemoveRules(scope)
+                : setRules(path, rule));
+      }
+      if (random.nextInt(3) == 0) {
+        changes.add(Setups.folder(path));
+      }
+      if (random.nextInt(8) == 0) {
+        changes.add(new Command.SetQueue(path, 0, null, 1 + random.nextInt(9)));
+      }
+    }
+    return Setups.of(
+        state, PATHS, random.nextBoolean() ? SetupMode.STRICT : SetupMode.REVOKING, changes);
+  }
+
+  /** Applies the setup, and returns the kind of its outcome. */
+  private String check(ApplySetup setup, String context) {
+    State before = state;
+    Outcome outcome = apply(CI, setup);
+    State after = state;
+    assertThat(after.quotaUsage().digest())
+        .as(context)
+        .isEqualTo(QuotaUsage.measure(after.rules(), after.tree(), after.keys().keys()).digest());
+    if (!(outcome instanceof Outcome.MultiResult all)) {
+      assertThat(
+              List.of(
+                  after.zxid(),
+                  after.digest(),
+                  after.metadataDigest(),
+                  after.policies(),
+                  after.reapable()))
+          .as(context)
+          .isEqualTo(
+              List.of(
+                  before.zxid(),
+                  before.digest(),
+                  before.metadataDigest(),
+                  before.policies(),
+                  before.reapable()));
+      return "rejected";
+    }
+    var done = new ArrayList<>(setup.changes());
+    done.removeIf(change -> all.results().get(setup.changes().indexOf(change)).isRejection());
+    state = before;
+    done.sort(Comparator.comparing(Command.SetQueue.class::isInstance));
+    for (Command change : done) {
+      if (!(change instanceof Command.Create folder) || state.find(folder.path()) == null) {
+        assertThat(apply(Author.CLUSTER, change).isRejection())
+            .as("%s: %s", context, change)
+            .isFalse();
+      }
+    }
+    assertThat(List.of(after.policies(), after.rules(), valuesOf(after)))
+        .as(context)
+        .isEqualTo(List.of(state.policies(), state.rules(), valuesOf(state)));
+    assertThat(after.zxid()).as(context).isLessThanOrEqualTo(before.zxid() + 1);
+    assertThat(done).as(context).containsAll(setup.policies());
+    state = after;
+    return done.size() < all.results().size() ? "partial" : "whole";
+  }
+
+  private static Map<ZPath, Optional<Bytes>> valuesOf(State state) {
+    var values = new HashMap<ZPath, Optional<Bytes>>();
+    state.tree().forEach((path, node) -> values.put(path, node.data()));
+    return values;
+  }
+
+  @Test
+  void rulesThatExceedTheWorkBudgetDoNotHoldUpARevocation() {
+    ZPath large = ZPath.of("/large");
+    for (int batch = 0; batch < 10; batch++) {
+      ZPath folder = large.child("" + batch);
+      apply(
+          CI,
+          new Command.Multi(
+              IntStream.range(0, 1_000)
+                  .<Command.Op>mapToObj(i -> put(folder.child(i + "n".repeat(200)), ""))
+                  .toList()));
+    }
+    // Matching a long name against many patterns is costly.
+    var costly = new Rule(Glob.parse("*a".repeat(40)), null, null, false, 1);
+    List<Command> changes =
+        List.of(
+            new Command.SetPolicy(large, new Acl(List.of(new Acl.Entry(Acl.ALL, "x509", "CN=ci")))),
+            new Command.SetRules(new RuleScope.Subtree(large), Collections.nCopies(4, costly)),
+            setRules(ZPath.of("/small"), KEEP));
+
+    Outcome strict = apply(CI, Setups.of(SetupMode.STRICT, changes));
+    Policies afterStrict = state.policies();
+    var revoking = (Outcome.MultiResult) apply(CI, Setups.of(SetupMode.REVOKING, changes));
+
+    assertThat(strict.toString()).contains("MultiRejected", "failedIndex=1", "TOOLARGE");
+    assertThat(afterStrict.all()).isEmpty();
+    assertThat(revoking.results().getLast()).isEqualTo(ApplySetup.OMITTED_WITH_OTHERS);
+    assertThat(state.policies().all()).hasSize(1);
+    assertThat(state.rules().all()).isEmpty();
+  }
+
+  @Test
+  void onlyARevocationOfPoliciesAloneNeedsNoCapacity() {
+    List<Command> policy = List.of(new Command.SetPolicy(ZPath.ROOT, Acl.OPEN));
+
+    assertThat(Setups.of(SetupMode.REVOKING, policy).mayGrow()).isFalse();
+    assertThat(Setups.of(SetupMode.STRICT, policy).mayGrow()).isTrue();
+    assertThat(Setups.of(SetupMode.REVOKING, List.of(setRules(ZPath.ROOT, KEEP))).mayGrow())
+        .isTrue();
+  }
+}
