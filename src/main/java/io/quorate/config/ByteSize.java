@@ -9,7 +9,7 @@ import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Parses sizes such as {@code 10MB}, {@code 10M} and {@code 1.5 GiB}. 1 KB is 1024 bytes. */
+/** Parses sizes such as {@code 10MB}, {@code 10Mi} and {@code 1.5 GiB}. 1 KB is 1024 bytes. */
 public final class ByteSize {
   private static final Pattern QUANTITY =
       Pattern.compile("\\s*(\\d{1,18}(?:\\.\\d{1,9})?)\\s*([a-z]*)\\s*");
@@ -26,7 +26,7 @@ public final class ByteSize {
   public static OptionalLong parse(String text) {
     Matcher size = QUANTITY.matcher(text.trim().toLowerCase(ROOT).replace("_", ""));
     int power =
-        size.matches() ? UNITS.indexOf(size.group(2).replaceFirst("(?<=[kmgt])i?b$|^b$", "")) : -1;
+        size.matches() ? UNITS.indexOf(size.group(2).replaceFirst("(?<=[kmgt])i?b?$|^b$", "")) : -1;
     if (power < 0) {
       return OptionalLong.empty();
     }
