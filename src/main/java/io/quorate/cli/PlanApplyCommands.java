@@ -2,7 +2,6 @@ package io.quorate.cli;
 
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.RemoteZnode;
-import io.quorate.cli.setup.SetupPlan;
 import io.quorate.cli.subtree.FileTree;
 import io.quorate.cli.subtree.SubtreeRecords;
 import io.quorate.cli.subtree.TransactionBuilder;
@@ -18,6 +17,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParseResult;
 
 /**
  * The {@code plan} and {@code apply} commands, which synchronize a subtree with a directory of
@@ -48,15 +48,16 @@ final class PlanApplyCommands {
     @Option(
         names = "--setup",
         paramLabel = "FILE",
-        description = "YAML file with grants, rules and queues, in place of DIRECTORY and PATH.")
+        description =
+            "YAML file with grants, rules and queues, in place of DIRECTORY. PATH defaults to /.")
     @Nullable Path setupFile;
 
     @Option(
         names = "--delete",
         description =
             "Delete znodes that have no corresponding file, and the values of folders."
-                + " With --setup, remove the policies and rules at or below the file's paths that it lacks, and"
-                + " allow dropping kept versions.")
+                + " With --setup, remove the policies and rules at or below the file's paths that it lacks,"
+                + " report the others below PATH, and allow dropping kept versions.")
     boolean delete;
 
     @Option(
@@ -78,21 +79,13 @@ final class PlanApplyCommands {
      */
     abstract int finish(List<TransactionBuilder> changes);
 
-    /** Acts on the printed plan of a setup file, and returns the exit status. */
-    abstract int finishSetup(SetupPlan plan);
+    /** Runs the {@code --setup} form, and returns the exit status. */
+    abstract int callSetup(SetupCommands setup);
 
     @Override
     public Integer call() {
       if (setupFile != null) {
-        if (directory != null
-            || includesHidden
-            || inBatches.isSet
-            || spec.commandLine().getParseResult().hasMatchedOption("--reveal")) {
-          throw new ParameterException(
-              spec.commandLine(),
-              "--setup takes no DIRECTORY, PATH, --hidden, --in-batches or --reveal");
-        }
-        return finishSetup(new SetupCommands(this).plan(setupFile, delete, widerAccess));
+        return callSetup(new SetupCommands(this, setupFile, setupRoot(), delete, widerAccess));
       }
       if (directory == null || !spec.commandLine().getParseResult().hasMatchedPositional(1)) {
         throw new ParameterException(
@@ -102,6 +95,26 @@ final class PlanApplyCommands {
         RemoteZnode.requireExactPath(path);
       }
       return compareAndFinish(directory, Set.of());
+    }
+
+    /** Returns the PATH of the {@code --setup} form, in which it is the first parameter. */
+    private String setupRoot() {
+      ParseResult arguments = spec.commandLine().getParseResult();
+      if (arguments.hasMatchedPositional(1)
+          || includesHidden
+          || inBatches.isSet
+          || arguments.hasMatchedOption("--reveal")) {
+        throw new ParameterException(
+            spec.commandLine(), "--setup takes no DIRECTORY, --hidden, --in-batches or --reveal");
+      }
+      String root =
+          directory == null
+              ? "/"
+              : arguments.matchedPositional(0).originalStringValues().getFirst();
+      if (delete) {
+        RemoteZnode.requireExactPath(root);
+      }
+      return root;
     }
 
     /**
@@ -192,9 +205,9 @@ final class PlanApplyCommands {
     }
 
     @Override
-    int finishSetup(SetupPlan plan) {
-      plan.obstacles().forEach(obstacle -> warn("apply would fail: " + obstacle));
-      return reportsDifferences && !plan.changes().isEmpty() ? EXIT_DIFFERENCES : Cli.EXIT_OK;
+    int callSetup(SetupCommands setup) {
+      boolean differs = setup.plan();
+      return reportsDifferences && differs ? EXIT_DIFFERENCES : Cli.EXIT_OK;
     }
   }
 
@@ -202,7 +215,7 @@ final class PlanApplyCommands {
       name = "apply",
       description = {
         "Update a subtree to match a directory, in one transaction.",
-        "With --setup, update grants, rules and queues to match a file. A failed run is safe to repeat."
+        "With --setup, update grants, rules and queues to match a file, also in one transaction."
       })
   static final class Apply extends DirectoryCommand {
     @Option(names = "--yes", description = "Skip the confirmation prompt.")
@@ -211,8 +224,8 @@ final class PlanApplyCommands {
     @Mixin HoldingOption holding = new HoldingOption();
 
     @Override
-    int finishSetup(SetupPlan plan) {
-      new SetupCommands(this).apply(plan, yes);
+    int callSetup(SetupCommands setup) {
+      setup.apply(yes);
       return Cli.EXIT_OK;
     }
 

@@ -1,108 +1,146 @@
 package io.quorate.cli;
 
 import io.quorate.cli.client.CliClient;
+import io.quorate.cli.client.CliClient.Request;
+import io.quorate.cli.client.CliClient.Response;
 import io.quorate.cli.client.CliException;
-import io.quorate.cli.client.ControlCharacters;
-import io.quorate.cli.client.Printer;
-import io.quorate.cli.client.Printer.Colour;
 import io.quorate.cli.client.RemoteZnode;
 import io.quorate.cli.setup.SetupExport;
+import io.quorate.cli.setup.SetupFile;
 import io.quorate.cli.setup.SetupPlan;
-import io.quorate.state.tree.IllegalPathException;
-import io.quorate.state.tree.ZPath;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 
 /** The {@code --setup} forms of {@code plan}, {@code apply} and {@code export}. */
 final class SetupCommands {
+  private static final String NOTHING_CHANGED = "; nothing was changed";
+
   private final CliCommand command;
+  private final SetupFile file;
+  private final boolean deletes;
+  private final String target;
 
-  SetupCommands(CliCommand command) {
+  /**
+   * Reads the file.
+   *
+   * @param path the subtree in which {@code --delete} reports what the file does not cover
+   */
+  SetupCommands(
+      CliCommand command, Path file, String path, boolean deletes, WiderAccessOption widerAccess) {
     this.command = command;
-  }
-
-  /** Plans the file, and prints the plan. */
-  SetupPlan plan(Path file, boolean deletes, WiderAccessOption widerAccess) {
-    // The member's warnings would repeat the plan, for states that last only until the next write.
-    var client =
-        new CliClient(
-            command.cli.authenticatedSettings(), command.client().writeHeaders(), warning -> {});
-    var plan = new SetupPlan(client, file, deletes, widerAccess::ifSet);
-    if (command.cli.isJson()) {
-      command
-          .printer()
-          .json(
-              Map.of(
-                  "changes", plan.changes(),
-                  "missingPaths", plan.missingPaths(),
-                  "droppedVersions", plan.droppedVersions()));
-    } else {
-      print(plan);
-    }
-    plan.warnings().forEach(command::warn);
-    return plan;
-  }
-
-  private void print(SetupPlan plan) {
-    Printer printer = command.printer();
-    List<SetupPlan.Change> changes = plan.changes();
-    for (SetupPlan.Change change : changes) {
-      String heading = ControlCharacters.escapeLine(change.section() + " " + change.path());
-      printer.line(
-          switch (change.action()) {
-            case "add" -> printer.coloured(Colour.ADDED, "+ " + heading);
-            case "remove" -> printer.coloured(Colour.REMOVED, "- " + heading);
-            default -> printer.coloured(Colour.CHANGED, "~ " + heading);
-          });
-      change.details().forEach(line -> printer.line("    " + ControlCharacters.escapeLine(line)));
-    }
-    for (String path : plan.missingPaths()) {
-      printer.line("  " + ControlCharacters.escapeLine(path) + " is missing; apply creates it");
-    }
-    printer.line(
-        (changes.isEmpty() ? "no changes" : count(changes.size(), "change"))
-            + (plan.droppedVersions() == 0
-                ? ""
-                : "; " + count(plan.droppedVersions(), "kept version") + " would be dropped"));
-  }
-
-  private static String count(long count, String noun) {
-    return count + " " + noun + (count == 1 ? "" : "s");
-  }
-
-  void apply(SetupPlan plan, boolean yes) {
-    List<String> obstacles = plan.obstacles();
-    if (!obstacles.isEmpty()) {
-      obstacles.stream().skip(1).forEach(command::warn);
-      throw CliException.failed(obstacles.getFirst() + "; nothing was changed");
-    }
-    if (plan.hasWrites()) {
-      command.confirm("Apply?", yes);
-      plan.apply(() -> {});
-      if (!command.cli.isJson()) {
-        command.printer().line("applied");
-      }
-    }
+    this.file = new SetupFile(file);
+    this.deletes = deletes;
+    target = widerAccess.ifSet(target(path) + "&delete=" + deletes);
   }
 
   /** Prints the setup at and below {@code path}. */
-  void export(String path) {
-    ZPath root;
-    try {
-      root = ZPath.of(RemoteZnode.normalizePath(path));
-    } catch (IllegalPathException e) {
-      throw CliException.failed(String.valueOf(e.getMessage()));
-    }
-    SetupExport export = SetupExport.read(command.client(), root);
+  static void export(CliCommand command, String path) {
+    var export = new SetupExport(command.client().send(Request.of("GET", target(path))).body());
     if (command.cli.isJson()) {
       command.printer().json(export.document());
     } else {
       command.printer().bytes(export.yaml().getBytes(StandardCharsets.UTF_8));
     }
-    export.warnings().forEach(command::warn);
     EtcdKeySupport.warnIfKeysSkipped(
-        command, root.toString(), "in a setup file", "etcd's roles or the policy of / govern them");
+        command,
+        RemoteZnode.normalizePath(path),
+        "in a setup file",
+        "etcd's roles or the policy of / govern them");
+  }
+
+  private static String target(String path) {
+    return "/setup?path=" + CliClient.urlEncode(RemoteZnode.normalizePath(path));
+  }
+
+  /** Prints the plan, and returns whether the cluster differs from the file. */
+  boolean plan() {
+    SetupPlan plan = printPlan();
+    findObstacle(plan).ifPresent(obstacle -> command.warn("apply would fail: " + obstacle));
+    return plan.hasDifferences();
+  }
+
+  /**
+   * Prints the plan, and applies it.
+   *
+   * @throws CliException unless the cluster then matches the file
+   */
+  void apply(boolean yes) {
+    SetupPlan plan = printPlan();
+    Optional<String> obstacle = findObstacle(plan);
+    if (obstacle.isPresent()) {
+      throw CliException.failed(obstacle.get() + NOTHING_CHANGED);
+    }
+    SetupPlan result = plan;
+    if (plan.hasWrites()) {
+      command.confirm("Apply?", yes);
+      result = write(plan);
+      if (!command.cli.isJson()) {
+        command.printer().line("applied");
+      }
+    }
+    requireComplete(result);
+  }
+
+  private SetupPlan printPlan() {
+    SetupPlan plan = parse(send(Request.of("POST", target + "&dryRun=true").readOnly()));
+    if (command.cli.isJson()) {
+      command.printer().json(plan.document());
+    } else {
+      plan.print(command.printer());
+    }
+    plan.warnings().forEach(command::warn);
+    plan.omissions().forEach(omission -> command.warn("apply would be incomplete: " + omission));
+    plan.leftovers().forEach(command::warn);
+    return plan;
+  }
+
+  private Optional<String> findObstacle(SetupPlan plan) {
+    return plan.droppedVersions() > 0 && !deletes
+        ? Optional.of("dropping " + plan.droppedVersions() + " kept versions needs --delete")
+        : Optional.empty();
+  }
+
+  private SetupPlan write(SetupPlan plan) {
+    Response response = send(Request.of("POST", target).ifMatch(plan.etag()));
+    if (response.raw().error().isPresent() && !plan.omissions().isEmpty()) {
+      // The rejected request may be the retry of an incomplete apply whose response was lost.
+      throw new CliException(
+          CliException.EXIT_OUTCOME_UNKNOWN,
+          response.error().getMessage() + "; quorate plan shows whether anything was applied");
+    }
+    return parse(response);
+  }
+
+  private Response send(Request request) {
+    return command.client().sendUnchecked(request.json(file.content()));
+  }
+
+  private SetupPlan parse(Response response) {
+    if (response.raw().error().isEmpty()) {
+      return new SetupPlan(file, response.json());
+    }
+    CliException error = response.error();
+    boolean isAboutFile = error.isRejection() || response.status() == 507;
+    boolean isFromMember = response.header("Content-Type").contains("problem+json");
+    if (isAboutFile && isFromMember && error.exitStatus() == CliException.EXIT_FAILED) {
+      throw CliException.failed(file.locate(response.json(), error.getMessage() + NOTHING_CHANGED));
+    }
+    throw error;
+  }
+
+  private static void requireComplete(SetupPlan result) {
+    List<String> omissions = result.omissions();
+    if (!omissions.isEmpty()) {
+      throw new CliException(
+          CliException.EXIT_OUTCOME_UNKNOWN,
+          omissions.getFirst()
+              + "; the other changes were applied. Remove the cause, and apply the file again");
+    }
+    List<String> leftovers = result.leftovers();
+    if (!leftovers.isEmpty()) {
+      throw CliException.failed("the result is incomplete: " + leftovers.getFirst());
+    }
   }
 }

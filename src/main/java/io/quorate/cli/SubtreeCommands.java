@@ -60,6 +60,15 @@ final class SubtreeCommands {
 
     @Mixin HoldingOption holding = new HoldingOption();
 
+    @Override
+    String withRemedy(String error) {
+      return error.endsWith("(NODEEXISTS)")
+          ? error
+              + "; if apply --setup has only just created %s, delete it: its policies and rules stay"
+                  .formatted(target)
+          : super.withRemedy(error);
+    }
+
     int transfer(boolean isMove) {
       String verb = isMove ? "moved" : "copied";
       String from = RemoteZnode.normalizePath(source);
@@ -159,7 +168,7 @@ final class SubtreeCommands {
               spec.commandLine(), "--setup takes only PATH, and prints to standard output");
         }
         boolean hasPath = spec.commandLine().getParseResult().hasMatchedPositional(0);
-        new SetupCommands(this).export(hasPath ? path : "/");
+        SetupCommands.export(this, hasPath ? path : "/");
         return Cli.EXIT_OK;
       }
       if (etcd.runIfRequested(this, path, file)) {

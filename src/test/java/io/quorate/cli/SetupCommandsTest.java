@@ -6,13 +6,20 @@ import io.quorate.cli.CliTestBase.Result;
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.state.ClusterSettings;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code plan}, {@code apply} and {@code export} with {@code --setup}. */
 class SetupCommandsTest {
@@ -79,7 +86,7 @@ class SetupCommandsTest {
 
     Result plan = setup("ci:pw", "plan --exit-code", yaml);
     Result applied = setup("ci:pw", "apply --yes", yaml);
-    Result export = run("ci:pw", "export --setup /teams/");
+    Result export = run("ci:pw", "export --setup /teams");
 
     assertThat(plan.status()).as(plan.err()).isEqualTo(3);
     assertThat(plan.out())
@@ -91,7 +98,7 @@ class SetupCommandsTest {
     assertThat(export.out()).as(export.err()).contains("maxBytes: 100MB", "inherit: false");
     assertThat(export.err()).contains("may not read /teams/shop/vault");
     for (String file : new String[] {yaml, export.out().replace(CI, "CI")}) {
-      Result again = setup("ci:pw", "plan --delete --exit-code", file);
+      Result again = setup("ci:pw", "plan --delete --exit-code /teams", file);
       assertThat(again.out()).as(again.err()).isEqualTo("no changes\n");
       assertThat(again.status()).isZero();
     }
@@ -135,7 +142,7 @@ class SetupCommandsTest {
     }
     assertThat(acl("/private/team")).isEqualTo(acl("/"));
     assertThat(acl("/private/team/x")).isEqualTo(acl("/"));
-    assertThat(leaking.err()).contains("/public admits clients that the ACL of /private/q denies");
+    assertThat(leaking.err()).contains("/public admits clients that /private/q denies");
   }
 
   @Test
@@ -173,9 +180,9 @@ class SetupCommandsTest {
     assertThat(setup(OPERATOR, "plan", yaml.formatted("{secret: true}", "")).err())
         .contains("yaml:2: the items of /same/q are secret");
     assertThat(setup(OPERATOR, "plan", yaml.formatted("{format: json}", "")).err())
-        .contains("yaml:2: a format or schema applies");
+        .contains("yaml:2: a rule on /same/q validates the value");
     assertThat(setup(OPERATOR, "plan", yaml.formatted("", "group:b: read")).err())
-        .contains("yaml:2: ", "(group:b has read); give both the same grants");
+        .contains("yaml:2: ", "/same/dead admits clients that /same/q denies");
   }
 
   @Test
@@ -191,7 +198,7 @@ class SetupCommandsTest {
 
     assertThat(result.status()).as(result.err()).isZero();
     assertThat(result.out()).contains("/full/b is missing").doesNotContain("/full/c");
-    assertThat(result.err()).contains("maxCount 3, but needs 4", "does not create /full/c/d");
+    assertThat(result.err()).contains("/full has maxCount 3", "does not create /full/c/d");
     assertThat(http.get("/znodes/full/b").status()).isEqualTo(200);
     assertThat(http.get("/policies").text()).contains("/spare");
   }
@@ -208,9 +215,9 @@ class SetupCommandsTest {
     for (String[] entry :
         new String[][] {
           {"/veto/full/q: {queue: {maxItems: 5}}", "has maxCount 1"},
-          {"/veto/value: {queue: {maxItems: 5}}", "has a value"},
+          {"/veto/value: {queue: {maxItems: 5}}", "has other data"},
           {"/veto/q: {queue: {maxAttempts: 1, dead: /veto/dead}}", "cannot share"},
-          {"/veto/private: {queue: {maxItems: 5}}", "read permission"}
+          {"/veto/private: {queue: {maxItems: 5}}", "not allowed to read the settings"}
         }) {
       apply(base + team.formatted("read"));
       String yaml = base + team.formatted("") + entry[0];
@@ -220,7 +227,7 @@ class SetupCommandsTest {
 
       assertThat(http.get("/policies").text()).as(result.err()).doesNotContain("group:fired");
       assertThat(result.status()).isEqualTo(2);
-      assertThat(result.err()).contains(entry[1], "the unaffected queues were applied");
+      assertThat(result.err()).contains(entry[1], "the other changes were applied");
       assertThat(repeated.status()).isOne();
       assertThat(repeated.err()).contains(entry[1], "nothing was changed");
     }
@@ -234,9 +241,9 @@ class SetupCommandsTest {
 
     for (String[] entry :
         new String[][] {
-          {"/self/orders: {rules: [{secret: true}]}", "mark /self/failed as secret too"},
-          {"/self/orders: {rules: [{format: json}]}", "a format or schema applies"},
-          {"/self/orders: {grants: {group:a: []}}", "(group:a has read)"}
+          {"/self/orders: {rules: [{secret: true}]}", "mark /self/failed as secret with a rule"},
+          {"/self/orders: {rules: [{format: json}]}", "violate the rules of /self/orders"},
+          {"/self/orders: {grants: {group:a: []}}", "/self/failed admits clients"}
         }) {
       Result result = setup("ci:pw", "apply --yes", yaml + entry[0]);
 
@@ -251,10 +258,10 @@ class SetupCommandsTest {
     apply("/stuck/orders: {rules: [{secret: true}]}");
     String exported = run(OPERATOR, "export --setup /stuck").out();
 
-    Result plan = setup(OPERATOR, "plan --delete --exit-code", exported);
+    Result plan = setup(OPERATOR, "plan --delete --exit-code /stuck", exported);
 
     assertThat(plan.status()).as(plan.err()).isZero();
-    assertThat(plan.err()).contains("mark /stuck/failed as secret too");
+    assertThat(plan.err()).contains("mark /stuck/failed as secret with a rule");
   }
 
   @Test
@@ -273,7 +280,7 @@ class SetupCommandsTest {
     assertThat(rejected.status()).isOne();
     assertThat(rejected.out()).contains("3 kept versions would be dropped");
     assertThat(rejected.err()).contains("needs --delete; nothing was changed");
-    assertThat(setup(OPERATOR, "apply --yes --delete", lower).status()).isZero();
+    assertThat(setup(OPERATOR, "apply --yes --delete /kept", lower).status()).isZero();
   }
 
   @Test
@@ -283,7 +290,7 @@ class SetupCommandsTest {
     String yaml = "/own: {grants: {group:a: read}}";
 
     Result plan = setup(OPERATOR, "plan", yaml);
-    Result deleted = setup(OPERATOR, "apply --yes --delete", yaml);
+    Result deleted = setup(OPERATOR, "apply --yes --delete /own", yaml);
 
     assertThat(plan.err())
         .contains("pass --delete: /own/extra", "/own/x/y defeats a grant: group:a is denied read")
@@ -305,40 +312,40 @@ class SetupCommandsTest {
         new String[][] {
           {"/bad/b: {inherit: false, grants: {CI: read}}", "LOCKOUT"},
           {"/bad/b: {rules: [{schema: {requierd: [a]}}]}", "requierd"},
-          {"/bad/value: {queue: {maxItems: 5}}", "has a value"},
-          {"/bad/a/q: {queue: {maxAttempts: 1, dead: /bad/dead}}", "as secret too"},
+          {"/bad/value: {queue: {maxItems: 5}}", "has other data"},
+          {"/bad/a/q: {queue: {maxAttempts: 1, dead: /bad/dead}}", "as secret with a rule"},
           {
             "/bad/b: {rules: [{match: '[a]', format: json}], queue: {maxItems: 5}}", "yaml:3: match"
           },
           {
             "/bad/b: {rules: [{match: '**', format: json}]}\n/bad/b/q: {queue: {maxItems: 5}}",
-            "yaml:4: a format or schema applies"
+            "yaml:4: a rule on /bad/b validates the value"
           },
           {
             "/bad/q: {rules: [{match: '**', secret: true}], queue: {maxAttempts: 1, dead: /bad/d}}",
-            "as secret too"
+            "as secret with a rule"
           },
           {
             "/bad/q: {queue: {maxAttempts: 1, dead: /bad/a/d}}",
-            "yaml:3: the dead-letter queue /bad/a/d admits clients that /bad/q denies (group:a has read)"
+            "yaml:3: the dead-letter queue /bad/a/d admits clients that /bad/q denies"
           },
           {
             "/bad/q: {queue: {maxAttempts: 1, dead: /bad/d}}\n/bad/d/x: {grants: {}}",
-            "a policy below the dead-letter queue"
+            "/bad/d admits clients"
           },
           {
             "/bad/b: {rules: [{maxCount: 2}]}\n/bad/b/q: {queue: {maxAttempts: 1, dead: /bad/b/d}}",
-            "yaml:3: /bad/b has maxCount 2, but needs 3"
+            "/bad/b has maxCount 2"
           },
           {
             "/bad/value: {rules: [{maxCount: 1}]}\n/bad/value/x: {queue: {maxItems: 5}}",
-            "has maxCount 1, but needs 2"
+            "has maxCount 1"
           },
           {
             "/bad/b: {rules: [{schema: {type: object}}]}\n/bad/c: {rules: [{schema: {requierd: [a]}}]}",
             "yaml:4: "
           },
-          {"/bad/sealed: {grants: {CI: admin}}\n/bad/sealed/c:", "create permission at /bad/sealed"}
+          {"/bad/sealed: {grants: {CI: admin}}\n/bad/sealed/c:", "not allowed to create"}
         }) {
       Result result = setup("ci:pw", "apply --yes", valid + entry[0]);
 
@@ -364,6 +371,307 @@ class SetupCommandsTest {
     assertThat(setup("ci:pw", "plan", "/part/b:").err()).contains("all rules below /part/b");
     assertThat(setup("ci:pw", "plan", "/part/c:").err()).contains("admin permission at /part/c");
     assertThat(run("ci:pw", "export --setup /part/a").status()).isOne();
+  }
+
+  @Test
+  void grantsAreInheritedExceptFromTheRoot() throws IOException {
+    String yaml =
+        """
+        /: {grants: {group:ops: [all]}}
+        /heir/b/c: {grants: {x509:CN=ci: []}}
+        /heir: {grants: {x509:CN=ci: [all], group:web: [read]}}
+        /heir/v: {inherit: false, grants: {group:web: [write]}}
+        /heir/v/w: {grants: {}}
+        """;
+
+    Result plan = setup(OPERATOR, "plan", yaml);
+
+    assertThat(plan.out().lines().filter(line -> line.matches("\\+ .*|    grants .*")))
+        .as(plan.err())
+        .containsExactly(
+            "+ policy /",
+            "    grants group:ops read, write, create, delete, admin",
+            "+ policy /heir",
+            "    grants group:web read",
+            "    grants x509:CN=ci read, write, create, delete, admin",
+            "+ policy /heir/b/c",
+            "    grants group:web read",
+            "+ policy /heir/v",
+            "    grants group:web write",
+            "+ policy /heir/v/w",
+            "    grants group:web write");
+  }
+
+  @Test
+  void otherSpellingsPlanNoChange() throws IOException {
+    String yaml =
+        """
+        /spelt:
+          grants: {x509:CN=ci: [all], group:web: [read]}
+          rules: [{format: json, maxBytes: 1KB, maxCount: 1000, secret: false}]
+        """;
+    apply(yaml);
+
+    for (String variant :
+        List.of(
+            yaml.replace("x509:CN", "X509:cn").replace("read", "Read").replace("json", "JSON"),
+            yaml.replace("[all]", "all").replace("1KB", "1024").replace("false", "No"),
+            yaml.replace("1KB", "1Ki").replace("1000", "1_000"),
+            yaml.replace("secret: false", "keepVersions: 0"))) {
+      Result plan = setup(OPERATOR, "plan", variant);
+      assertThat(plan.out()).as(variant + plan.err()).isEqualTo("no changes\n");
+    }
+  }
+
+  /** A tilde stands for a line break. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          /a:~  Grants: {}                                  | 2 | unknown field "Grants"
+          /a:~  rules:~    - {keepVersion: 2}               | 3 | unknown field "keepVersion"
+          /a:~  rules: [{keepVersions: 020}]                | 2 | expected a whole number
+          /a:~  rules:                                      | 2 | expected a rule
+          /a:~/b/:                                          | 2 | /b/ ends with a slash
+          /a:~grants: {}                                    | 2 | expected a path
+          /a:~  grants:                                     | 2 | expected grants
+          /a:~  grants: {ci: [all]}                         | 2 | expected an identity
+          /a:~  grants:~    group:a: all~    user:ci: [all] | 4 | invalid identity
+          /a:~  grants: {digest:ci:hunter2: [all]}          | 2 | expected digest:USER:HASH
+          /a:~  grants: {group:a: [rw]}                     | 2 | expected a list of read
+          /a:~  grants: {x509:CN=a: [], x509:cn=a: [all]}   | 2 | duplicate key
+          /a:~  inherit: false                              | 1 | "inherit: false" needs grants
+          /a:~  queue: {maxAttempts: 3}                     | 2 | maxAttempts and dead
+          /a:~/apps/*/secrets: {rules: {secret: true}}      | 2 | pattern
+          /a:~/apps/+/secrets: {rules: {secret: true}}      | 2 | pattern
+          /a:~  capabilities: [read, list]                  | 2 | expected grants
+          /a:~  grants: {group:a: [read, list]}             | 2 | expected a list of read
+          /a:~  grants:~    group:*: [read]                 | 3 | world:anyone
+          /a:~  rules:~    - match: {a,b}                   | 3 | quotes
+          /a:~/teams/${TEAM}:                               | 2 | template
+          /a:~/teams/{{ .team }}:                           | 2 | template
+          /a:~  grants:~    group:${TEAM}: [read]           | 3 | template
+          /a:~  rules:~    - match: ${NAME}                 | 3 | variables are literal
+          """)
+  void errorOfTheMemberNamesItsLine(String text, int line, String message) throws IOException {
+    Result result = setup(OPERATOR, "apply --yes", text.replace('~', '\n'));
+
+    assertThat(result.status()).as(result.out()).isOne();
+    assertThat(result.err())
+        .contains("setup.yaml:" + line + ": ", message, "nothing was changed")
+        .doesNotContain("hunter2");
+  }
+
+  @Test
+  void planOfAFirstPolicyNamesItsGrantees() throws IOException {
+    Result plan = setup(OPERATOR, "plan", "/payments: {grants: {group:interns: [all]}}");
+
+    assertThat(plan.out()).contains("grants group:interns read, write, create, delete, admin");
+  }
+
+  @Test
+  void deletedEntryOfAnExportIsRemoved() throws IOException {
+    apply("/ex/shop: {grants: {group:shop: read}}\n/ex/vendor: {grants: {group:vendor: write}}");
+    String edited = run(OPERATOR, "export --setup /ex").out().replaceAll("(?s)/ex/vendor:.*", "");
+
+    Result applied = setup(OPERATOR, "apply --yes --delete /ex", edited);
+
+    assertThat(applied.status()).as(applied.err()).isZero();
+    assertThat(http.get("/policies").text()).contains("/ex/shop").doesNotContain("/ex/vendor");
+  }
+
+  @Test
+  void deletedTopLevelEntryIsADifferenceThatApplyReports() throws IOException {
+    String shop = "/top/shop: {grants: {group:%s: read}}\n";
+    apply(shop.formatted("a") + "/top/vendor: {grants: {group:vendor: write}}");
+
+    Result applied = setup(OPERATOR, "apply --yes --delete /top", shop.formatted("b"));
+    Result drift = setup(OPERATOR, "plan --delete --exit-code /top", shop.formatted("b"));
+    Result narrower = setup(OPERATOR, "plan --delete --exit-code /top/shop", shop.formatted("b"));
+
+    assertThat(applied.status()).isOne();
+    assertThat(applied.out()).endsWith("applied\n");
+    assertThat(applied.err()).contains("--delete keeps the policy of /top/vendor");
+    assertThat(drift.status()).isEqualTo(3);
+    assertThat(drift.out()).isEqualTo("no changes; 1 difference outside the file's paths\n");
+    assertThat(narrower.status()).as(narrower.err()).isZero();
+    assertThat(http.get("/policies").text()).contains("/top/vendor");
+  }
+
+  @Test
+  void revocationThatALowerPolicyDefeatsExitsWithOne() throws IOException {
+    apply("/low: {grants: {CI: all, group:bob: read}}\n/low/shop: {grants: {group:shop: read}}");
+
+    Result result = setup("ci:pw", "apply --yes", "/low: {grants: {CI: all}}");
+
+    assertThat(result.status()).isOne();
+    assertThat(result.out()).endsWith("applied\n");
+    assertThat(result.err()).contains("group:bob keeps read in the policy of /low/shop");
+  }
+
+  private static String team(String root, String name) {
+    return """
+        ROOT: {grants: {CI: all}}
+        ROOT/NAME: {grants: {group:team: [create, read, write, delete]}, rules: [{maxCount: 100}]}
+        ROOT/NAME/orders: {queue: {maxAttempts: 5, dead: ROOT/NAME/failed}}
+        ROOT/NAME/vault:
+          inherit: false
+          grants: {CI: [create, write, admin], group:team: read}
+          rules: [{secret: true}]
+        """
+        .replace("ROOT", root)
+        .replace("NAME", name);
+  }
+
+  private static void runAsOperator(String... lines) {
+    for (String line : lines) {
+      Result result = run(OPERATOR, line);
+      assertThat(result.status()).as(line + result.err()).isZero();
+    }
+  }
+
+  /** The procedure of the teams guide. */
+  @Test
+  void renamedTeamKeepsItsItemsAndExposesNoSecret() throws IOException {
+    apply(team("/ren", "shop"));
+    runAsOperator("set /ren/shop/vault/password hunter2", "put /ren/shop/orders pens");
+    String oldSecret = "get /ren/shop/vault/password --at 0x" + Long.toHexString(zxid());
+
+    Result unprotected = run(OPERATOR, "move /ren/shop /ren/store");
+    apply(team("/ren", "store"));
+    Result occupied = run(OPERATOR, "move /ren/shop /ren/store");
+    runAsOperator(
+        "delete --recursive /ren/store", "move /ren/shop /ren/store", "purge /ren/shop --yes");
+    Result applied = setup(OPERATOR, "apply --yes --delete /ren", team("/ren", "store"));
+
+    assertThat(unprotected.err()).contains("WIDERACCESS");
+    assertThat(occupied.err()).contains("NODEEXISTS", "delete it: its policies and rules stay");
+    assertThat(applied.status()).as(applied.err()).isZero();
+    assertThat(http.get("/policies").text()).doesNotContain("/ren/shop");
+    assertThat(http.get("/queues/ren/store/orders").text())
+        .contains("/ren/store/failed", "\"ready\":1");
+    assertThat(http.get("/znodes/ren/store/vault/password").text()).isEqualTo("hunter2");
+    assertThat(run("ci:pw", "get /ren/store/vault/password").err()).contains("NOAUTH");
+    assertThat(run("ci:pw", oldSecret).out()).doesNotContain("hunter2");
+  }
+
+  /** The procedure of the teams guide. */
+  @Test
+  void teamIsRemovedOnlyAfterItsSecretsAreDeletedAndPurged() throws IOException {
+    apply(team("/left", "shop"));
+    runAsOperator("set /left/shop/vault/password hunter2");
+    String oldSecret = "get /left/shop/vault/password --at 0x" + Long.toHexString(zxid());
+    String rest = "/left: {grants: {CI: all}}";
+
+    Result withValues = setup("ci:pw", "apply --yes --delete /left", rest);
+    Result tree = run("ci:pw", "tree /left");
+    runAsOperator("delete --recursive /left/shop");
+    Result withHistory = setup("ci:pw", "apply --yes --delete /left", rest);
+    Result history = run("ci:pw", oldSecret);
+    runAsOperator("purge /left/shop --yes");
+    Result purged = setup("ci:pw", "apply --yes --delete /left", rest);
+
+    for (Result early : List.of(withValues, withHistory)) {
+      assertThat(early.status()).isNotZero();
+      assertThat(early.err()).contains("WIDERACCESS");
+    }
+    assertThat(purged.status()).as(purged.err()).isZero();
+    assertThat(http.get("/policies").text()).doesNotContain("/left/shop");
+    assertThat(tree.out() + history.out() + run("ci:pw", oldSecret).out())
+        .doesNotContain("hunter2");
+  }
+
+  @Test
+  void fileThatExceedsALimitOnlyInItsSumWritesNothing() throws IOException {
+    Files.writeString(dir.resolve("large.json"), "{\"title\":\"" + "d".repeat(45_000) + "\"}");
+    String staff =
+        repeat(30, "    x509:CN=engineer-%d,OU=Platform Engineering,O=Example Corporation: read\n");
+    long before = zxid();
+
+    for (String yaml :
+        List.of(
+            repeat(100, "/sum/s%d: {rules: [{schemaFile: large.json}]}\n"),
+            "/sum:\n  grants:\n" + staff + repeat(600, "/sum/t%d: {grants: {group:a: read}}\n"))) {
+      Result result = setup(OPERATOR, "apply --yes", yaml);
+
+      assertThat(result.status()).isOne();
+      assertThat(result.err()).contains("TOOLARGE", "nothing was changed");
+      assertThat(zxid()).isEqualTo(before);
+    }
+  }
+
+  private static String repeat(int count, String line) {
+    return IntStream.range(0, count).mapToObj(line::formatted).collect(Collectors.joining());
+  }
+
+  @Test
+  void exportOfUnusualCharactersPlansNoChange() throws IOException {
+    http.put("/znodes/odd", "");
+    http.put("/rules?path=/odd", "{\"match\":\"o’brien\",\"schema\":{\"const\":\"\\u0085\"}}");
+    String exported = run(OPERATOR, "export --setup /odd").out();
+
+    Result plan = setup(OPERATOR, "plan", exported);
+
+    assertThat(exported).contains("\"o’brien\"", "\"\\N\"");
+    assertThat(plan.out()).as(plan.err()).isEqualTo("no changes\n");
+  }
+
+  @Test
+  void changeAfterThePlanIsNotOverwritten() throws IOException {
+    for (String entry :
+        List.of(
+            "/race/p: {grants: {world:anyone: all, group:%d: read}}",
+            "/race/r: {rules: [{maxCount: %d}]}")) {
+      for (int value : List.of(10, 20)) { // a creation, then an update
+        Path other = Files.writeString(dir.resolve("other.yaml"), entry.formatted(value + 1));
+
+        Result outdated =
+            applyAfter(() -> runAsOperator("apply --yes --setup " + other), entry.formatted(value));
+
+        assertThat(outdated.status()).isOne();
+        assertThat(outdated.err()).contains("BADVERSION", "nothing was changed");
+        assertThat(run(OPERATOR, "plan --exit-code --setup " + other).status()).isZero();
+      }
+    }
+  }
+
+  @Test
+  void changeOfDataAfterThePlanDoesNotStopApply() throws IOException {
+    apply("/busy:");
+
+    Result result =
+        applyAfter(() -> http.put("/znodes/busy/a", "x"), "/busy: {grants: {group:a: read}}");
+
+    assertThat(result.status()).as(result.err()).isZero();
+  }
+
+  /** Applies a file, and runs {@code concurrentChange} while the plan is being printed. */
+  private Result applyAfter(Runnable concurrentChange, String yaml) throws IOException {
+    var out =
+        new ByteArrayOutputStream() {
+          @Override
+          public synchronized void write(byte[] bytes, int from, int length) {
+            if (size() == 0) {
+              concurrentChange.run();
+            }
+            super.write(bytes, from, length);
+          }
+        };
+    var err = new StringWriter();
+    Path file = Files.writeString(dir.resolve("setup.yaml"), yaml);
+    String[] arguments = {
+      "apply",
+      "--server=http://127.0.0.1:" + SERVER.port,
+      "--user=" + OPERATOR,
+      "--yes",
+      "--setup=" + file
+    };
+    int status =
+        Cli.commandLine(new CliTestBase.UnsupportedOfflineCommands(), out, arguments)
+            .setErr(new PrintWriter(err, true))
+            .execute(arguments);
+    return new Result(status, "", err.toString());
   }
 
   @Test

@@ -176,8 +176,13 @@ public final class CliClient {
       if (raw.error().isEmpty()) {
         return this;
       }
-      QuorateException error = raw.error().get();
-      throw CliException.of(
+      throw error();
+    }
+
+    /** Returns the error of this response, which must have one. */
+    public CliException error() {
+      QuorateException error = raw.error().orElseThrow();
+      return CliException.of(
           error,
           status(),
           error.code().equals("HTTP" + status())

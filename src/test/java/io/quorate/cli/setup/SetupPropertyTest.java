@@ -1,39 +1,29 @@
 package io.quorate.cli.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.cli.client.CliClient;
-import io.quorate.cli.client.ConnectionSettings;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
-import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import java.io.IOException;
-import java.net.URI;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
-import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Applies one random setup after another, and checks the member's state after every write. The
- * caller is no operator, so it must also keep its own permissions throughout.
+ * Applies one random setup after another, and compares the member's state with a model. The caller
+ * is no operator, so it must also keep its own permissions throughout.
  */
 class SetupPropertyTest {
   private static final long SEED = Long.getLong("seed", new Random().nextLong());
   private static final int ROUNDS = Integer.getInteger("rounds", 10);
-  private static final int MAX_WRITES = 60;
 
   /** Parents first. */
   private static final List<String> PATHS =
@@ -45,13 +35,6 @@ class SetupPropertyTest {
 
   private final WebServer server = WebServer.start(ClusterSettings.DEFAULT);
   private final Random random = new Random(SEED);
-  private final CliClient client =
-      new CliClient(
-          new ConnectionSettings(
-              List.of(URI.create("http://127.0.0.1:" + server.port)),
-              Map.of(),
-              Optional.empty(),
-              Optional.empty()));
 
   @TempDir Path dir;
 
@@ -74,145 +57,50 @@ class SetupPropertyTest {
     }
   }
 
-  private static final class Interruption extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-  }
-
   @AfterEach
   void stop() {
     server.close();
   }
 
   @Test
-  void noWriteGrantsMoreThanBothSetupsAndRepeatedRunsConverge() throws IOException {
+  void oneTransactionAppliesEachFileAndItsExportPlansNoChange() throws IOException {
     System.out.println("seed=" + SEED);
-    Drawn before = new Drawn("", Map.of(), Map.of());
+    var cli = new SetupRunner(server, dir);
+    String previous = "";
     for (int round = 0; round < ROUNDS; round++) {
-      Drawn old = before;
       Drawn next = draw();
-      String context = "seed " + SEED + ", from\n" + old.yaml + "to\n" + next.yaml;
-      Path file = Files.writeString(dir.resolve("setup.yaml"), next.yaml);
-      boolean interrupts = round % 2 == 1;
+      String context = "seed " + SEED + ", from\n" + previous + "to\n" + next.yaml;
+      long zxid = state().zxid();
 
-      int runs = 0;
-      for (SetupPlan plan = plan(file); plan.hasWrites(); plan = plan(file)) {
-        assertThat(++runs).as(context).isLessThanOrEqualTo(interrupts ? MAX_WRITES : 1);
-        assertThat(plan.obstacles()).as(context).isEmpty();
-        try {
-          plan.apply(
-              () -> {
-                assertBetween(old, next, context);
-                if (interrupts) {
-                  throw new Interruption();
-                }
-              });
-        } catch (Interruption expected) {
-          // The next run continues.
-        }
-      }
+      cli.apply(next.yaml, context);
 
-      assertBetween(next, next, context);
-      String exported = SetupExport.read(client, ZPath.ROOT).yaml();
-      assertThat(plan(Files.writeString(file, exported)).changes())
-          .as(context + exported)
-          .isEmpty();
-      before = next;
+      assertThat(state().zxid()).as(context).isLessThanOrEqualTo(zxid + 1);
+      assertInEffect(cli, next, context);
+      String exported = cli.run("export", "--setup").out();
+      cli.assertNoDifference(exported, context + exported);
+      previous = next.yaml;
     }
   }
 
-  @Test
-  void changeAfterThePlanIsNotOverwritten() throws IOException {
-    for (String entry :
-        List.of(
-            "/p: {grants: {world:anyone: all, group:%d: read}}",
-            "/r: {rules: [{maxCount: %d}]}", "/q: {queue: {maxItems: %d}}")) {
-      for (int value : List.of(10, 20)) { // a creation, then an update
-        SetupPlan outdated = plan(Files.writeString(dir.resolve("a"), entry.formatted(value)));
-        Path other = Files.writeString(dir.resolve("b"), entry.formatted(value + 1));
-        plan(other).apply(() -> {});
-
-        assertThatThrownBy(() -> outdated.apply(() -> {}))
-            .hasMessageContainingAll("changed", "safe to run the command again");
-        assertThat(plan(other).changes()).isEmpty();
-      }
-    }
+  private State state() {
+    return server.member.coordinator().state();
   }
 
-  @Test
-  void rejectionThatWouldRecurDoesNotSuggestARepeat() throws IOException {
-    SetupPlan blocked = plan("/full/a:");
-    plan("/full: {rules: [{maxCount: 1}]}").apply(() -> {});
-
-    assertThatThrownBy(() -> blocked.apply(() -> {}))
-        .hasMessageContainingAll("QUOTAEXCEEDED", "Remove the cause")
-        .hasMessageNotContaining("again");
-  }
-
-  @Test
-  void secretStaysMaskedUntilItsFormerReadersAreRevoked() throws IOException {
-    String yaml = "/s: {grants: {ip:127.0.0.1: all, group:a: [%s]}, rules: [{%s}]}";
-    ZPath path = ZPath.of("/s/value");
-    List<Identity> formerReader = List.of(Grants.identity("group:a"));
-    plan(yaml.formatted("read", "secret: true")).apply(() -> {});
-
-    plan(yaml.formatted("", "keepVersions: 3"))
-        .apply(
-            () -> {
-              State state = server.member.coordinator().state();
-              boolean isReadable = state.isAllowedAt(Acl.READ, formerReader, path);
-              assertThat(isReadable && !state.rules().isSecret(path)).isFalse();
-            });
-
-    assertThat(server.member.coordinator().state().rules().isSecret(path)).isFalse();
-  }
-
-  @Test
-  void newSiblingsShareOneDryRunUnlessTheyArePublic() throws IOException {
-    var yaml = new StringBuilder("/n/public: {grants: {world:anyone: all}}\n");
-    for (int i = 0; i < 20; i++) {
-      yaml.append("/n/a%d: {grants: {ip:127.0.0.1: all, group:g%d: read}}\n".formatted(i, i));
-    }
-    var targets = new ArrayList<String>();
-    UnaryOperator<String> recorder =
-        target -> {
-          targets.add(target);
-          return target;
-        };
-
-    var plan = new SetupPlan(client, Files.writeString(dir.resolve("n"), yaml), true, recorder);
-
-    assertThat(plan.changes()).hasSize(21);
-    assertThat(targets).hasSize(2).anyMatch(target -> target.contains("public"));
-  }
-
-  private SetupPlan plan(String yaml) throws IOException {
-    return plan(Files.writeString(dir.resolve("setup.yaml"), yaml));
-  }
-
-  private SetupPlan plan(Path file) {
-    return new SetupPlan(client, file, true, UnaryOperator.identity());
-  }
-
-  private void assertBetween(Drawn old, Drawn next, String context) {
-    State state = server.member.coordinator().state();
+  private void assertInEffect(SetupRunner cli, Drawn setup, String context) {
     for (String folder : PATHS) {
       for (String name : NAMES) {
         String path = folder + "/" + name;
-        ZPath znode = ZPath.of(path);
         for (String who : GRANTEES) {
-          List<Identity> identities = List.of(Grants.identity(who));
-          int actual = 0;
-          for (int permission = Acl.READ; permission <= Acl.ADMIN; permission <<= 1) {
-            actual |= state.isAllowedAt(permission, identities, znode) ? permission : 0;
-          }
-          assertThat(actual)
+          assertThat(cli.permissions(who, path))
               .as("%s at %s, %s", who, path, context)
-              .isIn(old.permissions(who, path), next.permissions(who, path));
+              .isEqualTo(setup.permissions(who, path));
         }
-        if (old.protects(path) && next.protects(path)) {
-          assertThat(state.rules().isSecret(znode)).as("%s, %s", path, context).isTrue();
-          assertThat(state.rules().keepVersions(znode)).as("%s, %s", path, context).isEqualTo(3);
-        }
+        assertThat(state().rules().isSecret(ZPath.of(path)))
+            .as("%s, %s", path, context)
+            .isEqualTo(setup.protects(path));
+        assertThat(state().rules().keepVersions(ZPath.of(path)))
+            .as("%s, %s", path, context)
+            .isEqualTo(setup.protects(path) ? 3 : 0);
       }
     }
   }
@@ -259,26 +147,8 @@ class SetupPropertyTest {
     for (String who : GRANTEES) {
       if (random.nextBoolean()) {
         int mask = random.nextInt(Acl.ALL + 1);
-        var names = new ArrayList<String>();
-        Map.of(
-                "read",
-                Acl.READ,
-                "write",
-                Acl.WRITE,
-                "create",
-                Acl.CREATE,
-                "delete",
-                Acl.DELETE,
-                "admin",
-                Acl.ADMIN)
-            .forEach(
-                (name, bit) -> {
-                  if ((mask & bit) != 0) {
-                    names.add(name);
-                  }
-                });
         grants.put(who, mask);
-        yaml.append("    %s: %s\n".formatted(who, names));
+        yaml.append("    %s: %s\n".formatted(who, SetupRunner.names(mask)));
       }
     }
     return grants;
