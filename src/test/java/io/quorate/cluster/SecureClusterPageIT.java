@@ -62,6 +62,23 @@ class SecureClusterPageIT {
           """
           [ $(as search /znodes/teams/shop/greeting) = 403 ]
           [ $(as billing /znodes/config/billing/db/url) = 200 ]
+          [ $(as shop /services/search) = 200 ]
+          [ $(as shop /queues/teams/shop/orders -d pens) = 201 ]
+          """,
+          "Renaming a team",
+          """
+          [ $(as shop /znodes/teams/store/vault/password) = 200 ]
+          [ $(as ci /znodes/teams/store/vault/password) = 403 ]
+          quorate export --setup /teams | grep 'dead: /teams/store/failed'
+          (. cluster/shop/env && quorate take /teams/store/orders) | grep pens
+          sh check-drift
+          """,
+          "Removing a team",
+          """
+          [ $(as shop /znodes/teams/store -X PUT) = 403 ]
+          [ $(as shop /services/search) = 403 ]
+          [ $(as search /znodes/teams/search/index) = 200 ]
+          sh check-drift
           """,
           "Testing a restore",
           """
