@@ -3,13 +3,13 @@
 import json
 import re
 import shlex
-import subprocess
 import tempfile
 from pathlib import Path
 from typing import Any
 
+import released_cli
 from comparison import ItemNames
-from member import ENVIRONMENT, JAVA, TIMEOUT_S, Member
+from member import Member
 
 # $zxid is the position after the first command, and $taken the item and fencing token that take printed.
 COMMANDS = """
@@ -126,23 +126,13 @@ def record(release: Path, member: Member) -> dict[str, Any]:
     item_names = ItemNames()
     results: dict[str, Any] = {}
     zxid = taken = ""
-    with tempfile.TemporaryDirectory() as home:
+    with tempfile.TemporaryDirectory() as home, released_cli.started(release, Path(home), member.url) as run:
         Path(home, "files").mkdir()
         Path(home, "files/port").write_text("80")
         Path(home, "files/.env").write_text("A=1")
         Path(home, "teams.yaml").write_text(SETUP)
-        class_cache = ["-XX:+AutoCreateSharedArchive", f"-XX:SharedArchiveFile={home}/cli.jsa", "-Xlog:disable"]
-        cli = [*JAVA, *class_cache, f"-Duser.home={home}", "-jar", str(release / "quorate.jar")]
         for line in filter(None, (COMMANDS + STATUS_ONLY).splitlines()):
-            done = subprocess.run(
-                cli + shlex.split(line.replace("$zxid", zxid).replace("$taken", taken)),
-                env=ENVIRONMENT | {"HOME": home, "XDG_CONFIG_HOME": home, "QUORATE_SERVER": member.url},
-                cwd=home,
-                input="",
-                capture_output=True,
-                text=True,
-                timeout=TIMEOUT_S,
-            )
+            done = run(shlex.split(line.replace("$zxid", zxid).replace("$taken", taken)))
             if line.startswith("take "):
                 taken = done.stdout.partition("\n")[0]
             zxid = zxid or member.require("GET", "/znodes/cli").headers["quorate-zxid"]
