@@ -100,10 +100,9 @@ cluster --wait 30s
 top
 doctor
 backup quorate.backup
-restore /cli/app --from-backup quorate.backup --dry-run
-delete /cli/app/colour
-restore /cli/app --from-backup quorate.backup --yes
-get /cli/app/colour
+delete /written-by-release
+restore /written-by-release --from-backup release.backup --yes
+get /written-by-release
 """
 
 SETUP = """
@@ -115,6 +114,14 @@ SETUP = """
 /cli/teams/shop/orders:
   queue: {maxAttempts: 5, dead: /cli/teams/shop/failed}
 """
+
+# In the release's directory. Its CLI cannot read a backup of a later format level.
+BACKUP = "release.backup"
+
+
+def prepare(release: Path, member: Member) -> None:
+    """Downloads a backup from a member of the release."""
+    (release / BACKUP).write_bytes(member.require("GET", "/backup").body)
 
 
 def documented(release: Path) -> set[str]:
@@ -131,6 +138,7 @@ def record(release: Path, member: Member) -> dict[str, Any]:
         Path(home, "files/port").write_text("80")
         Path(home, "files/.env").write_text("A=1")
         Path(home, "teams.yaml").write_text(SETUP)
+        Path(home, BACKUP).symlink_to(release / BACKUP)
         for line in filter(None, (COMMANDS + STATUS_ONLY).splitlines()):
             done = run(shlex.split(line.replace("$zxid", zxid).replace("$taken", taken)))
             if line.startswith("take "):

@@ -75,6 +75,7 @@ def prepare(release: Path, output: Path, parts: list[str]) -> int:
     with running(release / "quorate.jar", output / "release") as old:
         old.require("PUT", "/znodes/written-by-release", "1")
         level = old.level()
+        cli_commands.prepare(release, old)
     for phase in breaks.PHASES:  # all members start from the same files
         shutil.copytree(output / "release", output / phase)
     return level
