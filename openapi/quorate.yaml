@@ -8236,7 +8236,7 @@ paths:
                     droppedVersions: 0
                     omitted: []
                     outside: []
-                    keptAccess: []
+                    retainedAccess: []
                     warnings: []
         "400":
           $ref: "#/components/responses/BadRequest"
@@ -13553,18 +13553,6 @@ components:
             $ref: "#/components/schemas/Rule"
         queue:
           $ref: "#/components/schemas/SetupQueue"
-    SetupKeptAccess:
-      type: object
-      additionalProperties: true
-      properties:
-        path:
-          type: string
-        who:
-          type: string
-        perms:
-          type: array
-          items:
-            type: string
     SetupOmission:
       type: object
       additionalProperties: true
@@ -13605,6 +13593,7 @@ components:
     SetupResult:
       type: object
       additionalProperties: true
+      description: An idempotent retry gets only applied and the first omission.
       properties:
         etag:
           type: string
@@ -13636,16 +13625,28 @@ components:
             \ paths."
           items:
             $ref: "#/components/schemas/SetupOutside"
-        keptAccess:
+        retainedAccess:
           type: array
           description: Lost permissions that a policy which the body lacks still grants.
           items:
-            $ref: "#/components/schemas/SetupKeptAccess"
+            $ref: "#/components/schemas/SetupRetainedAccess"
         warnings:
           type: array
           description: Only a dry run has those that concern stored data.
           items:
             $ref: "#/components/schemas/SetupWarning"
+    SetupRetainedAccess:
+      type: object
+      additionalProperties: true
+      properties:
+        path:
+          type: string
+        who:
+          type: string
+        perms:
+          type: array
+          items:
+            type: string
     SetupWarning:
       type: object
       additionalProperties: true

@@ -5557,7 +5557,7 @@ paths:
                     droppedVersions: 0
                     omitted: []
                     outside: []
-                    keptAccess: []
+                    retainedAccess: []
                     warnings: []
       x-position: 75
     get:
@@ -10222,18 +10222,6 @@ components:
             $ref: "#/components/schemas/Rule"
         queue:
           $ref: "#/components/schemas/SetupQueue"
-    SetupKeptAccess:
-      type: object
-      additionalProperties: true
-      properties:
-        path:
-          type: string
-        who:
-          type: string
-        perms:
-          type: array
-          items:
-            type: string
     SetupOmission:
       type: object
       additionalProperties: true
@@ -10274,6 +10262,7 @@ components:
     SetupResult:
       type: object
       additionalProperties: true
+      description: An idempotent retry gets only applied and the first omission.
       properties:
         etag:
           type: string
@@ -10305,16 +10294,28 @@ components:
             \ paths."
           items:
             $ref: "#/components/schemas/SetupOutside"
-        keptAccess:
+        retainedAccess:
           type: array
           description: Lost permissions that a policy which the body lacks still grants.
           items:
-            $ref: "#/components/schemas/SetupKeptAccess"
+            $ref: "#/components/schemas/SetupRetainedAccess"
         warnings:
           type: array
           description: Only a dry run has those that concern stored data.
           items:
             $ref: "#/components/schemas/SetupWarning"
+    SetupRetainedAccess:
+      type: object
+      additionalProperties: true
+      properties:
+        path:
+          type: string
+        who:
+          type: string
+        perms:
+          type: array
+          items:
+            type: string
     SetupWarning:
       type: object
       additionalProperties: true

@@ -11,7 +11,6 @@ import io.quorate.cli.setup.SetupPlan;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 
 /** The {@code --setup} forms of {@code plan}, {@code apply} and {@code export}. */
 final class SetupCommands {
@@ -19,7 +18,6 @@ final class SetupCommands {
 
   private final CliCommand command;
   private final SetupFile file;
-  private final boolean deletes;
   private final String target;
 
   /**
@@ -31,7 +29,6 @@ final class SetupCommands {
       CliCommand command, Path file, String path, boolean deletes, WiderAccessOption widerAccess) {
     this.command = command;
     this.file = new SetupFile(file);
-    this.deletes = deletes;
     target = widerAccess.ifSet(target(path) + "&delete=" + deletes);
   }
 
@@ -56,9 +53,7 @@ final class SetupCommands {
 
   /** Prints the plan, and returns whether the cluster differs from the file. */
   boolean plan() {
-    SetupPlan plan = printPlan();
-    findObstacle(plan).ifPresent(obstacle -> command.warn("apply would fail: " + obstacle));
-    return plan.hasDifferences();
+    return printPlan().hasDifferences();
   }
 
   /**
@@ -68,19 +63,24 @@ final class SetupCommands {
    */
   void apply(boolean yes) {
     SetupPlan plan = printPlan();
-    Optional<String> obstacle = findObstacle(plan);
-    if (obstacle.isPresent()) {
-      throw CliException.failed(obstacle.get() + NOTHING_CHANGED);
-    }
-    SetupPlan result = plan;
+    List<String> omissions = plan.omissions();
     if (plan.hasWrites()) {
       command.confirm("Apply?", yes);
-      result = write(plan);
+      omissions = parse(send(Request.of("POST", target).ifMatch(plan.etag()))).omissions();
       if (!command.cli.isJson()) {
         command.printer().line("applied");
       }
     }
-    requireComplete(result);
+    if (!omissions.isEmpty()) {
+      String others = plan.hasWrites() ? "; the other changes were applied" : NOTHING_CHANGED;
+      throw new CliException(
+          CliException.EXIT_OUTCOME_UNKNOWN,
+          omissions.getFirst() + others + ". Remove the cause, and apply the file again");
+    }
+    // The response to a retry lacks these, and the write was conditional on the plan.
+    if (!plan.unresolved().isEmpty()) {
+      throw CliException.failed("the result is incomplete: " + plan.unresolved().getFirst());
+    }
   }
 
   private SetupPlan printPlan() {
@@ -92,25 +92,8 @@ final class SetupCommands {
     }
     plan.warnings().forEach(command::warn);
     plan.omissions().forEach(omission -> command.warn("apply would be incomplete: " + omission));
-    plan.leftovers().forEach(command::warn);
+    plan.unresolved().forEach(command::warn);
     return plan;
-  }
-
-  private Optional<String> findObstacle(SetupPlan plan) {
-    return plan.droppedVersions() > 0 && !deletes
-        ? Optional.of("dropping " + plan.droppedVersions() + " kept versions needs --delete")
-        : Optional.empty();
-  }
-
-  private SetupPlan write(SetupPlan plan) {
-    Response response = send(Request.of("POST", target).ifMatch(plan.etag()));
-    if (response.raw().error().isPresent() && !plan.omissions().isEmpty()) {
-      // The rejected request may be the retry of an incomplete apply whose response was lost.
-      throw new CliException(
-          CliException.EXIT_OUTCOME_UNKNOWN,
-          response.error().getMessage() + "; quorate plan shows whether anything was applied");
-    }
-    return parse(response);
   }
 
   private Response send(Request request) {
@@ -128,19 +111,5 @@ final class SetupCommands {
       throw CliException.failed(file.locate(response.json(), error.getMessage() + NOTHING_CHANGED));
     }
     throw error;
-  }
-
-  private static void requireComplete(SetupPlan result) {
-    List<String> omissions = result.omissions();
-    if (!omissions.isEmpty()) {
-      throw new CliException(
-          CliException.EXIT_OUTCOME_UNKNOWN,
-          omissions.getFirst()
-              + "; the other changes were applied. Remove the cause, and apply the file again");
-    }
-    List<String> leftovers = result.leftovers();
-    if (!leftovers.isEmpty()) {
-      throw CliException.failed("the result is incomplete: " + leftovers.getFirst());
-    }
   }
 }

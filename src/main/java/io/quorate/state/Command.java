@@ -16,9 +16,10 @@ import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -519,13 +520,14 @@ public sealed interface Command {
   /**
    * Changes policies and rules, and then creates folders and configures queues, in one zxid. The
    * outcome is an {@link Outcome.MultiResult} with one result for each of {@link #changes}, in
-   * which an omitted change has its rejection. The rules are changed together or not at all, and so
-   * are the queues, because one may rely on another.
+   * which an omitted change has its rejection. The changes of rules at, above and below an omitted
+   * policy or rule are omitted with it, and the policies there only lose permissions.
    *
    * @param expectedHash the {@link SetupScope#hashOf hash} from which the changes were computed
    * @param policies without {@link ChangeGrants}, at most one per path
    * @param rules of subtrees, at most one per path, in depth-first order
    * @param folders only their path and ACL count. An existing znode is left alone
+   * @param withheld the indexes of the changes that must be omitted, in ascending order
    */
   record ApplySetup(
       SetupScope scope,
@@ -534,17 +536,38 @@ public sealed interface Command {
       List<OfPolicy> policies,
       List<OfRules> rules,
       List<Create> folders,
-      List<SetQueue> queues)
+      List<SetQueue> queues,
+      List<Integer> withheld)
       implements Command {
-    /** The result of a change that is omitted only because another of its kind is. */
+    /** The result of a change that is omitted only because another is. */
     public static final Outcome.Rejected OMITTED_WITH_OTHERS =
-        Outcome.Rejected.of(ErrorCode.CONFLICT, null, "a related change is impossible");
+        Outcome.Rejected.of(ErrorCode.CONFLICT, null, "this change depends on an omitted one");
+
+    /** The result of a change that is {@link #withheld}. */
+    public static final Outcome.Rejected WITHHELD =
+        Outcome.Rejected.of(ErrorCode.CONFLICT, null, "a change was omitted; a plan shows why");
 
     public ApplySetup {
       policies = List.copyOf(policies);
       rules = List.copyOf(rules);
       folders = List.copyOf(folders);
       queues = List.copyOf(queues);
+      withheld = List.copyOf(withheld);
+    }
+
+    /** A folder that exceeds a quota is skipped in every mode, and does not count as omitted. */
+    public static boolean isSkippedFolder(Command change, Outcome result) {
+      return change instanceof Create
+          && result instanceof Outcome.Rejected rejection
+          && rejection.code() == ErrorCode.QUOTAEXCEEDED;
+    }
+
+    /** Returns this command with exactly the selected changes withheld. */
+    public ApplySetup withholding(Predicate<Command> isWithheld) {
+      List<Command> all = changes();
+      List<Integer> indexes =
+          IntStream.range(0, all.size()).filter(i -> isWithheld.test(all.get(i))).boxed().toList();
+      return new ApplySetup(scope, expectedHash, mode, policies, rules, folders, queues, indexes);
     }
 
     @Override
@@ -556,18 +579,10 @@ public sealed interface Command {
       return Stream.of(policies, rules, queues, folders).<Command>flatMap(List::stream).toList();
     }
 
-    /** Returns {@code before} with all changes of rules. */
-    public Rules appliedTo(Rules before) {
-      var changes = new LinkedHashMap<RuleScope, List<Rule>>();
-      for (OfRules change : rules) {
-        changes.put(change.scope(), change instanceof SetRules set ? set.rules() : List.of());
-      }
-      return before.withAll(changes);
-    }
-
     /** The size of the policies is limited, so a revocation is admitted even with a full heap. */
     private boolean needsCapacity() {
-      return mode == SetupMode.STRICT || changes().size() > policies.size();
+      long withheldOthers = withheld.stream().filter(index -> index >= policies.size()).count();
+      return mode == SetupMode.STRICT || changes().size() > policies.size() + withheldOthers;
     }
   }
 

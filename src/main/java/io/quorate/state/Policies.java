@@ -159,7 +159,7 @@ public final class Policies {
   }
 
   /** Returns the grants of the nearest policy, or their default. */
-  Acl grantsAt(ZPath path) {
+  public Acl grantsAt(ZPath path) {
     Policy nearest = nearest(path);
     if (nearest != null) {
       return nearest.grants;
@@ -220,12 +220,17 @@ public final class Policies {
     return new Policies(changed).withClosed(closed);
   }
 
-  /** Returns these policies without those at {@code removed}, and with {@code added}. */
-  public Policies withAll(List<Policy> added, List<ZPath> removed) {
+  /** Returns these policies after {@code changes}, each of which sets or removes one. */
+  public Policies withAll(List<Command.OfPolicy> changes) {
     var byPath = new TreeMap<String, Policy>(Policies::compare);
-    Stream.concat(Arrays.stream(policies), added.stream())
-        .forEach(policy -> byPath.put(policy.path.toString(), policy));
-    removed.forEach(path -> byPath.remove(path.toString()));
+    all().forEach(policy -> byPath.put(policy.path.toString(), policy));
+    for (Command.OfPolicy change : changes) {
+      if (change instanceof Command.SetPolicy(ZPath path, Acl grants)) {
+        byPath.put(path.toString(), new Policy(path, grants));
+      } else {
+        byPath.remove(change.path().toString());
+      }
+    }
     return new Policies(List.copyOf(byPath.values())).withClosed(closed);
   }
 

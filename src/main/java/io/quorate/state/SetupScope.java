@@ -12,10 +12,12 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 
 /**
  * The subtrees that a setup governs. Immutable.
@@ -37,6 +39,12 @@ public record SetupScope(List<ZPath> roots) {
     int found = Collections.binarySearch(roots, path, ZPath.DEPTH_FIRST);
     int preceding = found >= 0 ? found : -found - 2;
     return preceding >= 0 && path.isWithin(roots.get(preceding));
+  }
+
+  /** Whether {@code path} is at, above or below a root. */
+  public boolean overlaps(ZPath path) {
+    int next = -Collections.binarySearch(roots, path, ZPath.DEPTH_FIRST) - 1;
+    return covers(path) || (next < roots.size() && roots.get(next).isWithin(path));
   }
 
   /** Returns the covered policies, in depth-first order. */
@@ -65,21 +73,40 @@ public record SetupScope(List<ZPath> roots) {
     }
   }
 
-  /** Returns a hash of the covered policies and rules. Apply depends on it. */
+  /** Returns a hash of the covered policies and rules, and those above. Apply depends on it. */
   public long hashOf(State state) {
-    var out = new ByteWriter(1_024);
-    for (Policies.Policy policy : policiesIn(state)) {
-      ValueCodec.write(out, policy.path());
-      ValueCodec.write(out, policy.grants());
+    return hashOf(state, path -> true);
+  }
+
+  /** A hash lets its reader guess grants, so this one has only the visible policies above. */
+  public long hashOf(State state, Predicate<ZPath> isVisible) {
+    var policies = new LinkedHashMap<ZPath, Acl>();
+    for (ZPath root : roots) {
+      if (!root.isRoot()
+          && state.policies().nearest(root.parent()) instanceof Policies.Policy above
+          && isVisible.test(above.path())) {
+        policies.put(above.path(), above.grants());
+      }
     }
-    rulesIn(state).values().forEach(set -> out.writeSigned(set.version()));
+    policiesIn(state).forEach(policy -> policies.put(policy.path(), policy.grants()));
+    var out = new ByteWriter(1_024);
+    policies.forEach(
+        (path, grants) -> {
+          ValueCodec.write(out, path);
+          ValueCodec.write(out, grants);
+        });
+    for (RuleSet set : state.rules().all()) {
+      if (set.scope() instanceof RuleScope.Subtree(ZPath path) && overlaps(path)) {
+        out.writeSigned(set.version());
+      }
+    }
     return Hash64.of(Bytes.wrap(out.toArray()));
   }
 
   /**
-   * Whether {@code identities} may see the setup at {@code path}, and change its policy. A tenant
-   * that can create a znode chooses its ACL. So in a revocation, no ACL overrides a policy that
-   * names an administrator.
+   * Whether {@code identities} may see the setup at {@code path}, and take permissions from its
+   * policy. A tenant that can create a znode chooses its ACL. So in a revocation, no ACL overrides
+   * a policy that names an administrator.
    */
   public static boolean mayAdminister(
       State state, List<Identity> identities, ZPath path, Command.SetupMode mode) {

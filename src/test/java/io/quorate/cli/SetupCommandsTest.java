@@ -167,25 +167,6 @@ class SetupCommandsTest {
   }
 
   @Test
-  void queueWithUnchangedSettingsIsValidated() throws IOException {
-    String yaml =
-        """
-        /same: {grants: {CI: all}}
-        /same/q: {grants: {group:a: all}, queue: {maxAttempts: 1, dead: /same/dead}, rules: [%s]}
-        /same/dead: {grants: {%s}}
-        """;
-    apply(yaml.formatted("", "group:a: read, group:b: write"));
-
-    assertThat(acl("/same/dead")).isEqualTo(acl("/"));
-    assertThat(setup(OPERATOR, "plan", yaml.formatted("{secret: true}", "")).err())
-        .contains("yaml:2: the items of /same/q are secret");
-    assertThat(setup(OPERATOR, "plan", yaml.formatted("{format: json}", "")).err())
-        .contains("yaml:2: a rule on /same/q validates the value");
-    assertThat(setup(OPERATOR, "plan", yaml.formatted("", "group:b: read")).err())
-        .contains("yaml:2: ", "/same/dead admits clients that /same/q denies");
-  }
-
-  @Test
   void missingPathThatDoesNotFitIsSkipped() throws IOException {
     String yaml = "/full: {rules: [{maxCount: 3}]}\n/full/a:\n";
     apply(yaml);
@@ -234,25 +215,6 @@ class SetupCommandsTest {
   }
 
   @Test
-  void queueThatTheFileDoesNotNameGetsWarnings() throws IOException {
-    String yaml = "/self: {grants: {CI: all, group:a: read}}\n";
-    apply(yaml);
-    http.put("/queues/self/orders", "{\"maxAttempts\":1,\"dead\":\"/self/failed\"}");
-
-    for (String[] entry :
-        new String[][] {
-          {"/self/orders: {rules: [{secret: true}]}", "mark /self/failed as secret with a rule"},
-          {"/self/orders: {rules: [{format: json}]}", "violate the rules of /self/orders"},
-          {"/self/orders: {grants: {group:a: []}}", "/self/failed admits clients"}
-        }) {
-      Result result = setup("ci:pw", "apply --yes", yaml + entry[0]);
-
-      assertThat(result.status()).as(result.err()).isZero();
-      assertThat(result.err()).contains(entry[1]);
-    }
-  }
-
-  @Test
   void exportOfAStoredMismatchPlansNoChange() throws IOException {
     http.put("/queues/stuck/orders", "{\"maxAttempts\":1,\"dead\":\"/stuck/failed\"}");
     apply("/stuck/orders: {rules: [{secret: true}]}");
@@ -261,7 +223,6 @@ class SetupCommandsTest {
     Result plan = setup(OPERATOR, "plan --delete --exit-code /stuck", exported);
 
     assertThat(plan.status()).as(plan.err()).isZero();
-    assertThat(plan.err()).contains("mark /stuck/failed as secret with a rule");
   }
 
   @Test
@@ -279,7 +240,7 @@ class SetupCommandsTest {
     assertThat(moved.out()).as(moved.err()).endsWith("1 change\n");
     assertThat(rejected.status()).isOne();
     assertThat(rejected.out()).contains("3 kept versions would be dropped");
-    assertThat(rejected.err()).contains("needs --delete; nothing was changed");
+    assertThat(rejected.err()).contains("needs --delete", "; nothing was changed");
     assertThat(setup(OPERATOR, "apply --yes --delete /kept", lower).status()).isZero();
   }
 
@@ -293,7 +254,7 @@ class SetupCommandsTest {
     Result deleted = setup(OPERATOR, "apply --yes --delete /own", yaml);
 
     assertThat(plan.err())
-        .contains("pass --delete: /own/extra", "/own/x/y defeats a grant: group:a is denied read")
+        .contains("pass --delete: /own/extra", "/own/x/y overrides a grant: group:a is denied read")
         .containsPattern("outside the file's paths: .*/other");
     assertThat(deleted.out()).contains("- policy /own/extra\n    group:a loses write");
     assertThat(http.get("/policies").text()).contains("/other").doesNotContain("/own/extra");
@@ -500,7 +461,7 @@ class SetupCommandsTest {
   }
 
   @Test
-  void revocationThatALowerPolicyDefeatsExitsWithOne() throws IOException {
+  void revocationThatALowerPolicyOverridesExitsWithOne() throws IOException {
     apply("/low: {grants: {CI: all, group:bob: read}}\n/low/shop: {grants: {group:shop: read}}");
 
     Result result = setup("ci:pw", "apply --yes", "/low: {grants: {CI: all}}");

@@ -96,8 +96,10 @@ final class SetupWorkload implements Workload {
       changes.add(Setups.folder(path));
     }
     changes.add(new Command.SetQueue(QUEUE, 0, null, number));
-    return Setups.of(
-        state, List.of(ROOT), requests.oneIn(2) ? SetupMode.STRICT : SetupMode.REVOKING, changes);
+    SetupMode mode = requests.oneIn(2) ? SetupMode.STRICT : SetupMode.REVOKING;
+    boolean withholdsQueue = mode == SetupMode.REVOKING && requests.oneIn(4);
+    return Setups.of(state, List.of(ROOT), mode, changes)
+        .withholding(change -> withholdsQueue && change instanceof Command.SetQueue);
   }
 
   /** Returns the number that all policies and rules have. */
@@ -139,7 +141,9 @@ final class SetupWorkload implements Workload {
     Requests.checkError(setup, outcome, expected);
     if (expected == null) {
       applied = number;
-      appliedToQueue = hasValue ? 0 : number;
+      if (setup.withheld().isEmpty()) {
+        appliedToQueue = hasValue ? 0 : number;
+      }
     }
   }
 

@@ -28,7 +28,8 @@ public final class Setups {
         only(Command.OfPolicy.class, changes),
         only(Command.OfRules.class, changes),
         only(Command.Create.class, changes),
-        only(Command.SetQueue.class, changes));
+        only(Command.SetQueue.class, changes),
+        List.of());
   }
 
   /** Returns a setup that is conditional on nothing. */

@@ -29,7 +29,7 @@ public record SetupPlan(SetupFile file, JsonNode response) {
         .anyMatch(difference -> !text(difference, "section").equals("path"));
   }
 
-  public long droppedVersions() {
+  private long droppedVersions() {
     return response.path("droppedVersions").asLong(0);
   }
 
@@ -44,18 +44,22 @@ public record SetupPlan(SetupFile file, JsonNode response) {
   }
 
   /** Describes the access and the rules that the file removes, but that stay in effect. */
-  public List<String> leftovers() {
+  public List<String> unresolved() {
     return Stream.concat(
-            list("keptAccess").map(SetupPlan::describeKeptAccess),
+            list("retainedAccess").map(SetupPlan::describeRetainedAccess),
             list("outside").map(SetupPlan::describeOutside))
         .toList();
   }
 
-  private static String describeKeptAccess(JsonNode kept) {
+  private static String describeRetainedAccess(JsonNode access) {
     String permissions =
-        kept.path("perms").valueStream().map(JsonNode::asString).collect(Collectors.joining(", "));
+        access
+            .path("perms")
+            .valueStream()
+            .map(JsonNode::asString)
+            .collect(Collectors.joining(", "));
     return "%s keeps %s in the policy of %s, which the file lacks; add that policy, or pass --delete"
-        .formatted(text(kept, "who"), permissions, text(kept, "path"));
+        .formatted(text(access, "who"), permissions, text(access, "path"));
   }
 
   private static String describeOutside(JsonNode outside) {

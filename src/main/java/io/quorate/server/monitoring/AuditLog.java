@@ -19,6 +19,7 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -198,7 +199,13 @@ public final class AuditLog {
     for (int i = 0; i < commands.size(); i++) {
       Command command = commands.get(i);
       String result = resultName(outcomes.get(i));
-      Change change = result.equals(OK) ? changeOf(command, before, after) : null;
+      // The policy of an omitted change may still have lost permissions.
+      boolean isWritten =
+          result.equals(OK)
+              || (command instanceof Command.OfPolicy policy
+                  && !Objects.equals(
+                      before.policies().at(policy.path()), after.policies().at(policy.path())));
+      Change change = isWritten ? changeOf(command, before, after) : null;
       if (change != null || level != AuditLevel.REFUSED || isDenial(result)) {
         sink.add(
             new Event(
@@ -207,7 +214,7 @@ public final class AuditLog {
                 sessionOf(submission),
                 CommandNames.of(command),
                 path(command),
-                result.equals(OK) ? after.zxid() : 0,
+                isWritten ? after.zxid() : 0,
                 result,
                 change));
       }

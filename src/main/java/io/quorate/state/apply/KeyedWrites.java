@@ -18,6 +18,7 @@ import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /** Applies the submissions that have an idempotency key, each at most once. Stateless. */
 final class KeyedWrites {
@@ -111,11 +112,29 @@ final class KeyedWrites {
     if (!retriable
         && !isDenied(draft, submission, result, zxidBefore)
         && isFinal(submission.command(), result.outcome(), draft.level)) {
-      draft.idempotencyCache =
-          cacheWith.apply(
-              new CachedResult(draft.timeMs, key, CachedResults.toCachedForm(result, draft.level)));
+      ApplyResult cached = CachedResults.toCachedForm(abridged(submission, result), draft.level);
+      draft.idempotencyCache = cacheWith.apply(new CachedResult(draft.timeMs, key, cached));
     }
     return commandResult;
+  }
+
+  /** A setup may have more results than the cache holds, so only its first omission is kept. */
+  private static ApplyResult abridged(Submission submission, ApplyResult result) {
+    if (CommandTraversal.unguarded(submission.command()) instanceof Command.ApplySetup setup
+        && result.outcome() instanceof Outcome.MultiResult all) {
+      List<Command> changes = setup.changes();
+      List<Outcome> first =
+          IntStream.range(0, changes.size())
+              .filter(
+                  i -> !Command.ApplySetup.isSkippedFolder(changes.get(i), all.results().get(i)))
+              .mapToObj(all.results()::get)
+              .filter(Outcome::isRejection)
+              .filter(omission -> !omission.equals(Command.ApplySetup.OMITTED_WITH_OTHERS))
+              .limit(1)
+              .toList();
+      return new ApplyResult(new Outcome.MultiResult(true, first), result.zxid());
+    }
+    return result;
   }
 
   /**

@@ -10,7 +10,6 @@ import io.quorate.state.Policies;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -44,24 +43,16 @@ final class PolicyApplier {
             draft.policies.with(new Policies.Policy(set.path(), new Acl(grants))), set.path());
   }
 
-  /** Applies the authorized changes of a setup together, in linear time. */
+  /** Applies the authorized changes of a setup in linear time. None may use the auth scheme. */
   Outcome applyAll(List<Command.OfPolicy> changes) {
-    var added = new ArrayList<Policies.Policy>();
-    var removed = new ArrayList<ZPath>();
     for (Command.OfPolicy change : changes) {
-      if (change instanceof Command.SetPolicy set) {
-        List<Acl.Entry> grants = context.resolveAcl(set.grants());
-        if (grants.isEmpty()) {
-          return invalidGrants(set);
-        }
-        added.add(new Policies.Policy(set.path(), new Acl(grants)));
-      } else {
-        removed.add(change.path());
+      if (change instanceof Command.SetPolicy set && context.resolveAcl(set.grants()).isEmpty()) {
+        return invalidGrants(set);
       }
     }
     return changes.isEmpty()
         ? Outcome.DONE
-        : storeWithinLimits(draft.policies.withAll(added, removed), null);
+        : storeWithinLimits(draft.policies.withAll(changes), null);
   }
 
   private Rejected invalidGrants(Command.SetPolicy set) {

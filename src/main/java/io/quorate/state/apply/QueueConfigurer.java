@@ -3,6 +3,7 @@ package io.quorate.state.apply;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.FormatLevel;
+import io.quorate.state.HiddenPaths;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.MirroredTree;
 import io.quorate.state.Outcome;
@@ -255,6 +256,12 @@ final class QueueConfigurer {
     }
     if (rejection != null) {
       return rejection;
+    }
+    if (deadLetterQueue != null
+        && context.level() >= FormatLevel.SETUP
+        && context.policies().hides(context.author().identities(), deadLetterQueue)) {
+      return Rejected.of(
+          ErrorCode.NOAUTH, deadLetterQueue, HiddenPaths.denialDetail(deadLetterQueue));
     }
     if (deadLetterQueue != null && overlap(queue, deadLetterQueue)) {
       return Rejected.of(

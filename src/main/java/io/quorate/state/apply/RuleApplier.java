@@ -11,12 +11,14 @@ import io.quorate.state.SetupScope;
 import io.quorate.state.State;
 import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.rules.Quota;
+import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.RuleSet;
 import io.quorate.state.rules.Rules;
 import io.quorate.state.rules.Usage;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -64,31 +66,33 @@ final class RuleApplier {
     return rejection == null ? store(set.scope(), changed, keeper) : rejection;
   }
 
+  /** Returns the rules of the draft after {@code changes}. */
+  Rules rulesAfter(List<Command.OfRules> changes) {
+    var byScope = new LinkedHashMap<RuleScope, List<Rule>>();
+    for (Command.OfRules change : changes) {
+      byScope.put(change.scope(), change instanceof Command.SetRules set ? set.rules() : List.of());
+    }
+    return draft.rules.withAll(byScope);
+  }
+
   /**
-   * Applies the changes of a setup together, so that no version is dropped which the resulting
-   * rules keep.
+   * Adapts the kept versions to a setup's changes within one subtree. It takes them together, so
+   * that no version is dropped which the resulting rules keep.
    *
-   * @param changes of subtrees, in depth-first order
+   * @param changes in depth-first order
    * @param changed the rules after them
-   * @return the changes that are impossible. Unless there is none, nothing was changed
+   * @return the first rejected change, if any. Then the draft is unchanged
    */
-  Map<Command, Rejected> applyAll(List<Command.OfRules> changes, Rules changed) {
+  Map<Command, Rejected> prepareAll(List<Command.OfRules> changes, Rules changed) {
     var keeper = new VersionKeeper(draft, changed);
-    var rejections = new LinkedHashMap<Command, Rejected>();
     for (Command.OfRules change : changes) {
       Rejected rejection = authorize(change.scope());
       if (rejection == null && change instanceof Command.SetRules set) {
         rejection = prepare(set, changed, keeper);
       }
       if (rejection != null) {
-        rejections.put(change, rejection);
-        if (context.checkBudget() != null) {
-          break; // the budget says nothing about the remaining changes
-        }
+        return Collections.singletonMap(change, rejection);
       }
-    }
-    if (!rejections.isEmpty() || changes.isEmpty()) {
-      return rejections;
     }
     List<ZPath> keeping =
         changes.stream()
@@ -98,13 +102,17 @@ final class RuleApplier {
     new SetupScope(keeping).roots().forEach(root -> keeper.trim(new RuleScope.Subtree(root)));
     for (Command.OfRules change : changes.reversed()) {
       updateCoverage(change.scope(), changed, keeper);
-      if (enforceKeptLimit(changed.at(change.scope()), keeper) instanceof Rejected rejection) {
-        rejections.put(change, rejection);
-        return rejections;
+      RuleSet set = changed.at(change.scope());
+      Rejected rejection = maxKeptBytes(set) == Quota.UNLIMITED ? null : context.checkBudget();
+      if (rejection == null) {
+        rejection = enforceKeptLimit(set, keeper);
+      }
+      if (rejection != null) {
+        return Collections.singletonMap(change, rejection);
       }
     }
-    commit(changes.stream().map(Command.OfRules::scope).toList(), changed, keeper);
-    return rejections;
+    draft.kept = keeper.result();
+    return Collections.emptyMap();
   }
 
   @Nullable Rejected checkLimits(Rules changed, @Nullable ZPath path) {
@@ -221,7 +229,8 @@ final class RuleApplier {
     if (rejection != null) {
       return rejection;
     }
-    commit(List.of(scope), changed, keeper);
+    draft.kept = keeper.result();
+    commit(List.of(scope), changed);
     return Outcome.DONE;
   }
 
@@ -235,8 +244,8 @@ final class RuleApplier {
     }
   }
 
-  private void commit(List<RuleScope> scopes, Rules changed, VersionKeeper keeper) {
-    draft.kept = keeper.result();
+  /** Stores the rules, once the kept versions are adapted to them. */
+  void commit(List<RuleScope> scopes, Rules changed) {
     scopes.forEach(scope -> updateQuotaUsage(draft.rules.at(scope), changed.at(scope)));
     draft.rules = changed;
     context.consumeZxid();

@@ -4,27 +4,38 @@ import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
+import io.quorate.state.Policies;
 import io.quorate.state.SetupScope;
 import io.quorate.state.State;
+import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Applies one {@link Command.ApplySetup} through the appliers of policies, rules and queues. The
- * old policies authorize its policies and rules, and the new ones its folders and queues. Not
- * thread-safe.
+ * old policies authorize its policies and rules, and the new ones its folders and queues. It alone
+ * decides what is omitted together with a rejected or withheld change. Not thread-safe.
  */
 final class SetupApplier {
   /** The {@link WorkBudget} cost of a part that can be rolled back alone. */
   private static final int UNITS_PER_PART = 32;
+
+  /** The schemes whose identities several clients may have, the narrower first. */
+  private static final List<String> SHARED_SCHEMES = List.of("ip", "group");
 
   private final CommandContext context;
   private final StateDraft draft;
@@ -43,7 +54,9 @@ final class SetupApplier {
     if (rejection != null) {
       return rejection;
     }
-    Outcome outcome = applyChanges();
+    List<Command> changes = setup.changes();
+    setup.withheld().forEach(index -> omitted.put(changes.get(index), Command.ApplySetup.WITHHELD));
+    Outcome outcome = applyChanges(before);
     if (outcome.isRejection()) {
       draft.policies = before.policies();
       draft.rules = before.rules();
@@ -68,30 +81,136 @@ final class SetupApplier {
             ErrorCode.BADVERSION, null, "the policies or rules have changed; plan again", true);
   }
 
-  private Outcome applyChanges() {
-    var rules = new RuleApplier(context, draft);
-    Rules changedRules = setup.appliedTo(draft.rules);
-    if (rules.checkLimits(changedRules, null) instanceof Rejected rejection) {
-      return rejection;
-    }
-    omitAllIfAny(setup.rules(), rules.applyAll(setup.rules(), changedRules));
-    if (new PolicyApplier(context, draft).applyAll(setup.policies())
-        instanceof Rejected rejection) {
-      return rejection;
-    }
-    for (Command.Create folder : setup.folders()) {
-      if (context.applyPart(part -> create(part, folder)) instanceof Rejected rejection) {
-        omitted.put(folder, rejection);
+  private Outcome applyChanges(State before) {
+    Policies target = before.policies().withAll(setup.policies());
+    List<Command.OfPolicy> granting =
+        setup.policies().stream().filter(change -> grants(change.path(), target)).toList();
+    for (Command.OfPolicy change : granting) {
+      if (!before.isAllowedAt(Acl.ADMIN, context.author().identities(), change.path())) {
+        omitted.put(change, Rejections.noAuth(change.path(), "administer"));
       }
     }
-    context.applyPart(this::configureQueues);
+    if (applyRules(omittedPaths(granting)) instanceof Rejected rejection) {
+      return rejection;
+    }
+    SetupScope withoutRules = omittedPaths(setup.rules());
+    omitWithOthers(
+        granting.stream().filter(change -> withoutRules.overlaps(change.path())).toList());
+    if (applyPolicies(target) instanceof Rejected rejection) {
+      return rejection;
+    }
+    setup.folders().forEach(folder -> applyPart(context, folder, part -> create(part, folder)));
+    configureQueues();
     return outcome();
   }
 
-  private void omitAllIfAny(List<? extends Command> changes, Map<Command, Rejected> rejections) {
-    if (!rejections.isEmpty()) {
-      changes.forEach(change -> omitted.put(change, Command.ApplySetup.OMITTED_WITH_OTHERS));
-      omitted.putAll(rejections);
+  /** Whether any identity gains a permission at {@code path}. */
+  private boolean grants(ZPath path, Policies target) {
+    return !target.grantsAt(path).isWithin(draft.policies.grantsAt(path));
+  }
+
+  private SetupScope omittedPaths(List<? extends Command> changes) {
+    return new SetupScope(
+        changes.stream().filter(omitted::containsKey).map(SetupApplier::pathOf).toList());
+  }
+
+  private static ZPath pathOf(Command change) {
+    return Objects.requireNonNull(change.path());
+  }
+
+  private void omitWithOthers(List<? extends Command> changes) {
+    changes.forEach(change -> omitted.putIfAbsent(change, Command.ApplySetup.OMITTED_WITH_OTHERS));
+  }
+
+  /** A rule may move up or down, so those within the subtree of another change with it. */
+  private @Nullable Rejected applyRules(SetupScope omittedPolicies) {
+    var rules = new RuleApplier(context, draft);
+    Rules target = rules.rulesAfter(setup.rules());
+    if (rules.checkLimits(target, null) instanceof Rejected rejection) {
+      return rejection;
+    }
+    KeptVersions keptBefore = draft.kept;
+    var prepared = new ArrayList<Command.OfRules>();
+    for (List<Command.OfRules> subtree : rulesBySubtree()) {
+      if (!omittedPolicies.overlaps(pathOf(subtree.getFirst())) && !isAnyOmitted(subtree)) {
+        omitted.putAll(rules.prepareAll(subtree, target));
+        if (!isAnyOmitted(subtree)) {
+          prepared.addAll(subtree);
+          continue;
+        }
+      }
+      omitWithOthers(subtree);
+    }
+    Rules changed = prepared.size() == setup.rules().size() ? target : rules.rulesAfter(prepared);
+    if (rules.checkLimits(changed, null) != null) { // an omitted removal was to free capacity
+      draft.kept = keptBefore;
+      omitWithOthers(prepared);
+    } else if (!prepared.isEmpty()) {
+      rules.commit(prepared.stream().map(Command.OfRules::scope).toList(), changed);
+    }
+    return null;
+  }
+
+  private List<List<Command.OfRules>> rulesBySubtree() {
+    var subtrees = new ArrayList<List<Command.OfRules>>();
+    for (Command.OfRules change : setup.rules()) {
+      if (subtrees.isEmpty() || !pathOf(change).isWithin(pathOf(subtrees.getLast().getFirst()))) {
+        subtrees.add(new ArrayList<>());
+      }
+      subtrees.getLast().add(change);
+    }
+    return subtrees;
+  }
+
+  private boolean isAnyOmitted(List<? extends Command> changes) {
+    return changes.stream().anyMatch(omitted::containsKey);
+  }
+
+  /** A policy whose change is omitted still loses what it must lose. */
+  private Outcome applyPolicies(Policies target) {
+    var changes = new ArrayList<Command.OfPolicy>();
+    for (Command.OfPolicy change : setup.policies()) {
+      if (!omitted.containsKey(change)) {
+        changes.add(change);
+        continue;
+      }
+      ZPath path = change.path();
+      Acl old = draft.policies.grantsAt(path);
+      Acl common = commonGrants(old, target.grantsAt(path));
+      if (draft.policies.at(path) == null || !old.isWithin(common)) {
+        changes.add(new Command.SetPolicy(path, common));
+      }
+    }
+    return new PolicyApplier(context, draft).applyAll(changes);
+  }
+
+  /**
+   * Returns what both grant. Only the author's groups are known, so only the author keeps a
+   * permission that they grant under different names.
+   */
+  private Acl commonGrants(Acl old, Acl target) {
+    Acl common = old.intersect(target);
+    List<Identity> author = context.author().identities();
+    int missing = 0;
+    for (int perm = Acl.READ; perm <= Acl.ADMIN; perm <<= 1) {
+      if (old.allows(perm, author) && target.allows(perm, author) && !common.allows(perm, author)) {
+        missing |= perm;
+      }
+    }
+    if (missing == 0) {
+      return common;
+    }
+    Identity own =
+        Collections.min(author, Comparator.comparing(who -> SHARED_SCHEMES.indexOf(who.scheme())));
+    var entries = new ArrayList<>(common.entries());
+    entries.add(new Acl.Entry(missing, own.scheme(), own.id()));
+    return new Acl(entries);
+  }
+
+  private void applyPart(
+      CommandContext whole, Command change, Function<CommandContext, Outcome> applier) {
+    if (!omitted.containsKey(change) && whole.applyPart(applier) instanceof Rejected rejection) {
+      omitted.put(change, rejection);
     }
   }
 
@@ -103,33 +222,45 @@ final class SetupApplier {
     return rejection == null ? Outcome.DONE : rejection;
   }
 
-  /** A dead-letter queue has one source, so its old source releases it first. */
-  private Outcome configureQueues(CommandContext all) {
-    var sources = new TreeMap<ZPath, ZPath>();
+  /**
+   * A dead-letter queue has one source, so its old source releases it first. The queues that pass
+   * one on change together.
+   */
+  private void configureQueues() {
+    var takers = new TreeMap<ZPath, Command.SetQueue>();
     for (Command.SetQueue set : setup.queues()) {
       if (set.deadLetterQueue() instanceof ZPath dead) {
-        sources.put(dead, set.queue());
+        takers.put(dead, set);
       }
     }
-    var queues = new QueueConfigurer(all, znodesOf(all));
+    var queues = new QueueConfigurer(context, znodesOf(context));
+    var releases = new ArrayList<Command.SetQueue>();
+    var coupled = new LinkedHashSet<Command.SetQueue>();
     for (Command.SetQueue set : setup.queues()) {
-      ZPath dead = queues.configOf(set.queue()).deadLetterQueue();
-      if (dead != null && !sources.getOrDefault(dead, set.queue()).equals(set.queue())) {
-        var release = new Command.SetQueue(set.queue(), 0, null, set.maxItems());
-        all.applyPart(part -> configure(part, release)); // if it fails, so does the new source
+      if (queues.configOf(set.queue()).deadLetterQueue() instanceof ZPath dead
+          && takers.get(dead) instanceof Command.SetQueue taker
+          && !taker.equals(set)) {
+        releases.add(new Command.SetQueue(set.queue(), 0, null, set.maxItems()));
+        coupled.addAll(List.of(set, taker));
       }
     }
-    var rejections = new IdentityHashMap<Command, Rejected>();
-    for (Command.SetQueue set : setup.queues()) {
-      if (all.applyPart(part -> configure(part, set)) instanceof Rejected rejection) {
-        rejections.put(set, rejection);
-      }
+    if (context.applyPart(all -> handOver(all, releases, List.copyOf(coupled))).isRejection()) {
+      omitWithOthers(List.copyOf(coupled));
     }
-    omitAllIfAny(setup.queues(), rejections);
-    return rejections.isEmpty() ? Outcome.DONE : Command.ApplySetup.OMITTED_WITH_OTHERS;
+    setup.queues().stream()
+        .filter(set -> !coupled.contains(set))
+        .forEach(set -> applyPart(context, set, part -> configure(part, set)));
   }
 
-  /** Narrows no ACL of a dead-letter queue, since that would defeat the grants of the setup. */
+  /** If a release fails, so does the queue that takes its dead-letter queue. */
+  private Outcome handOver(
+      CommandContext all, List<Command.SetQueue> releases, List<Command.SetQueue> changes) {
+    releases.forEach(release -> all.applyPart(part -> configure(part, release)));
+    changes.forEach(set -> applyPart(all, set, part -> configure(part, set)));
+    return isAnyOmitted(changes) ? Command.ApplySetup.OMITTED_WITH_OTHERS : Outcome.DONE;
+  }
+
+  /** Narrows no ACL of a dead-letter queue, since that would override the grants of the setup. */
   private static Outcome configure(CommandContext part, Command.SetQueue set) {
     var queues = new QueueConfigurer(part, znodesOf(part));
     Rejected rejection = charge(part);
@@ -173,10 +304,8 @@ final class SetupApplier {
   }
 
   private boolean rejectsSetup(Command change, Rejected rejection) {
-    boolean isFolderOverQuota =
-        change instanceof Command.Create && rejection.code() == ErrorCode.QUOTAEXCEEDED;
     return setup.mode() == Command.SetupMode.STRICT
-        && !isFolderOverQuota
+        && !Command.ApplySetup.isSkippedFolder(change, rejection)
         && !rejection.equals(Command.ApplySetup.OMITTED_WITH_OTHERS);
   }
 }

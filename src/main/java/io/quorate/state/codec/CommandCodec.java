@@ -257,6 +257,8 @@ final class CommandCodec {
       out.writeVarint(changes.size());
       changes.forEach(change -> write(out, change));
     }
+    out.writeVarint(setup.withheld().size());
+    setup.withheld().forEach(index -> out.writeSigned(index));
     out.writeFixed64(setup.expectedHash());
     out.writeByte(setup.mode() == Command.SetupMode.REVOKING ? 1 : 0);
   }
@@ -513,10 +515,18 @@ final class CommandCodec {
     List<Command.OfRules> rules = readChanges(in, Command.OfRules.class);
     List<Command.Create> folders = readChanges(in, Command.Create.class);
     List<Command.SetQueue> queues = readChanges(in, Command.SetQueue.class);
+    var withheld = new ArrayList<Integer>();
+    for (int left = in.readCount(); left > 0; left--) {
+      long index = in.readSigned();
+      if (index < 0 || index >= policies.size() + rules.size() + folders.size() + queues.size()) {
+        throw new MalformedException("a setup withholds a change that it lacks");
+      }
+      withheld.add((int) index);
+    }
     long hash = in.readFixed64();
     var mode = in.readBoolean() ? Command.SetupMode.REVOKING : Command.SetupMode.STRICT;
     return new Command.ApplySetup(
-        new SetupScope(roots), hash, mode, policies, rules, folders, queues);
+        new SetupScope(roots), hash, mode, policies, rules, folders, queues, withheld);
   }
 
   private static <C> List<C> readChanges(ByteReader in, Class<C> kind) throws MalformedException {

@@ -147,6 +147,11 @@ public record Acl(List<Entry> entries) {
     return new Acl(common.isEmpty() ? List.of(new Entry(0, "world", "anyone")) : common);
   }
 
+  /** Whether {@code limit} grants each of these permissions to the same identity, or to anyone. */
+  public boolean isWithin(Acl limit) {
+    return limitedTo(limit).toList().equals(entries.stream().filter(e -> e.perms != 0).toList());
+  }
+
   private Stream<Entry> limitedTo(Acl limit) {
     var granted = new TreeMap<String, Integer>();
     limit.entries.forEach(

@@ -202,9 +202,34 @@ class SetupApplierTest {
 
     assertThat(strict.toString()).contains("MultiRejected", "failedIndex=1", "TOOLARGE");
     assertThat(afterStrict.all()).isEmpty();
-    assertThat(revoking.results().getLast()).isEqualTo(ApplySetup.OMITTED_WITH_OTHERS);
+    assertThat(revoking.results().get(1).toString()).contains("TOOLARGE");
     assertThat(state.policies().all()).hasSize(1);
-    assertThat(state.rules().all()).isEmpty();
+    assertThat(state.rules().at(new RuleScope.Subtree(large))).isNull();
+  }
+
+  @Test
+  void omittedRuleOmitsTheRulesAndGrantsAroundItButNoOthers() {
+    Acl old = new Acl(List.of(grant(Acl.ALL, "CN=ci"), grant(Acl.READ, "CN=old")));
+    Acl target = new Acl(List.of(grant(Acl.ALL, "CN=ci"), grant(Acl.READ, "CN=new")));
+    var changes = new ArrayList<Command>();
+    for (ZPath path : PATHS) {
+      apply(CI, new Command.SetPolicy(path, old));
+      changes.addAll(List.of(new Command.SetPolicy(path, target), setRules(path, KEEP)));
+    }
+    ApplySetup setup = Setups.of(SetupMode.REVOKING, changes);
+
+    apply(CI, setup.withholding(setRules(ZPath.of("/a/a"), KEEP)::equals));
+
+    for (ZPath path : PATHS) {
+      boolean isUnrelated = path.isWithin(ZPath.of("/b"));
+      assertThat(state.policies().grantsAt(path))
+          .isEqualTo(isUnrelated ? target : new Acl(List.of(grant(Acl.ALL, "CN=ci"))));
+      assertThat(state.rules().at(new RuleScope.Subtree(path)) != null).isEqualTo(isUnrelated);
+    }
+  }
+
+  private static Acl.Entry grant(int perms, String subject) {
+    return new Acl.Entry(perms, "x509", subject);
   }
 
   @Test
@@ -213,7 +238,8 @@ class SetupApplierTest {
 
     assertThat(Setups.of(SetupMode.REVOKING, policy).mayGrow()).isFalse();
     assertThat(Setups.of(SetupMode.STRICT, policy).mayGrow()).isTrue();
-    assertThat(Setups.of(SetupMode.REVOKING, List.of(setRules(ZPath.ROOT, KEEP))).mayGrow())
-        .isTrue();
+    ApplySetup rules = Setups.of(SetupMode.REVOKING, List.of(setRules(ZPath.ROOT, KEEP)));
+    assertThat(rules.mayGrow()).isTrue();
+    assertThat(rules.withholding(change -> true).mayGrow()).isFalse();
   }
 }

@@ -5,7 +5,6 @@ import io.quorate.protocol.http.rules.ExistingValueCheck;
 import io.quorate.protocol.http.setup.SetupSchemas.Warning;
 import io.quorate.server.rules.ValueValidator;
 import io.quorate.state.Command;
-import io.quorate.state.Command.SetQueue;
 import io.quorate.state.Policies.Policy;
 import io.quorate.state.State;
 import io.quorate.state.rules.Quota;
@@ -18,30 +17,35 @@ import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds the stored data that a planned setup does not suit. Not thread-safe. */
+/**
+ * Finds the stored data that a planned setup does not suit. The permissions before the setup decide
+ * what it reveals. Not thread-safe.
+ */
 final class DataWarnings {
   /** The limit on the paths in a warning, and on the warnings of one kind. */
   static final int MAX_LISTED = 50;
 
   private final Setup setup;
+  private final State before;
   private final State after;
   private final List<Identity> caller;
   private final List<Warning> warnings = new ArrayList<>();
-  private final List<SetQueue> queues = new ArrayList<>();
 
-  private DataWarnings(Setup setup, State after, List<Identity> caller) {
+  private DataWarnings(Setup setup, State before, State after, List<Identity> caller) {
+    this.before = before;
     this.setup = setup;
     this.after = after;
     this.caller = caller;
   }
 
   static List<Warning> of(
-      Setup setup, SetupPreview plan, List<Identity> caller, ValueValidator validator) {
-    var found = new DataWarnings(setup, plan.after(), caller);
+      Setup setup,
+      State before,
+      SetupPreview plan,
+      List<Identity> caller,
+      ValueValidator validator) {
+    var found = new DataWarnings(setup, before, plan.after(), caller);
     RequestWork.compute(plan.after().tree().weightBytes(), found::scan);
-    QueueProbe.problems(plan.after(), List.of(), found.queues).entrySet().stream()
-        .limit(MAX_LISTED)
-        .forEach(problem -> found.add(problem.getKey().queue(), problem.getValue().detail()));
     found.checkRules(plan.command().rules(), validator);
     return found.warnings;
   }
@@ -56,7 +60,6 @@ final class DataWarnings {
         .forEachZnode(
             after,
             (path, node) -> {
-              SetupExport.readableQueue(after, caller, path, node).ifPresent(queues::add);
               if (!node.acl().equals(Acl.OPEN) && warnings.size() < MAX_LISTED) {
                 checkAcl(path, node.acl());
               }
@@ -74,12 +77,12 @@ final class DataWarnings {
         !path.equals(policy.path())
             && after.find(path.parent()) instanceof Znode parent
             && parent.acl().equals(acl);
-    Grants defeated = isLikeParent ? Grants.NONE : grants.minus(Grants.of(acl));
-    if (!defeated.isEmpty() && after.mayListPolicy(caller, path)) {
+    Grants denied = isLikeParent ? Grants.NONE : grants.minus(Grants.of(acl));
+    if (!denied.isEmpty() && before.mayListPolicy(caller, path)) {
       add(
           path,
-          "the ACL of %s defeats a grant: %s; change it with quorate acl"
-              .formatted(path, String.join("; ", defeated.describe("%s is denied %s"))));
+          "the ACL of %s overrides a grant: %s; change it with quorate acl"
+              .formatted(path, String.join("; ", denied.describe("%s is denied %s"))));
     }
   }
 
@@ -92,7 +95,7 @@ final class DataWarnings {
         return;
       }
       var existing =
-          ExistingValueCheck.run(validator, after, caller, after.rules(), change.scope());
+          ExistingValueCheck.run(validator, before, caller, after.rules(), change.scope());
       if (existing.invalidCount() > 0) {
         add(
             path,

@@ -2,8 +2,10 @@ package io.quorate.protocol.http.setup;
 
 import io.quorate.config.BooleanText;
 import io.quorate.protocol.http.exchange.Problem;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -12,27 +14,36 @@ import tools.jackson.databind.JsonNode;
  *
  * @param name the key under which a mapping has the value
  * @param pointer as in RFC 6901
+ * @param index replaces a name that may hold a password: its position in the mapping at pointer
  */
-record Field(String name, JsonNode json, String pointer) {
+record Field(String name, JsonNode json, String pointer, @Nullable Integer index) {
   static String pointer(String parent, String name) {
     return parent + "/" + name.replace("~", "~0").replace("/", "~1");
   }
 
   Problem error(String detail) {
-    return Problem.badArguments(detail).with("pointer", pointer);
+    return Problem.badArguments(detail).with("pointer", pointer).with("index", index);
   }
 
   Problem unknown(String expected) {
-    return error("unknown field \"%.100s\"; expected %s".formatted(name, expected));
+    String shown = index == null ? "\"%.100s\"".formatted(name) : "with a colon";
+    return error("unknown field " + shown + "; expected " + expected);
   }
 
   List<Field> fields(String expected) {
     if (!json.isObject()) {
       throw error("expected " + expected);
     }
-    return json.propertyStream()
-        .map(field -> new Field(field.getKey(), field.getValue(), pointer(pointer, field.getKey())))
-        .toList();
+    var fields = new ArrayList<Field>();
+    json.forEachEntry(
+        (key, value) -> {
+          boolean mayBeIdentity = key.contains(":") && !key.startsWith("/");
+          fields.add(
+              mayBeIdentity
+                  ? new Field(key, value, pointer, fields.size())
+                  : new Field(key, value, pointer(pointer, key), null));
+        });
+    return fields;
   }
 
   List<Field> elements() {
@@ -40,7 +51,7 @@ record Field(String name, JsonNode json, String pointer) {
       return List.of(this);
     }
     return IntStream.range(0, json.size())
-        .mapToObj(index -> new Field(name, json.get(index), pointer + "/" + index))
+        .mapToObj(i -> new Field(name, json.get(i), pointer + "/" + i, null))
         .toList();
   }
 

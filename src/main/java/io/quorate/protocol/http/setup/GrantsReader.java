@@ -26,9 +26,9 @@ import tools.jackson.databind.node.ArrayNode;
 final class GrantsReader {
   private static final String EXAMPLE = "grants such as \"x509:CN=shop: [read, write]\"";
 
-  /** A wildcard for a whole name, or the variable of a template. */
+  /** A wildcard for a whole name, an empty attribute as from an unset variable, or a variable. */
   private static final Pattern PLACEHOLDER =
-      Pattern.compile("[:=]\\*(,|$)|^group:.*\\*|\\$\\{|\\{\\{");
+      Pattern.compile("[:=]\\*(,|@|$)|^group:.*\\*|^x509:(.*,)?\\w+=(,|$)|" + SetupReader.VARIABLE);
 
   private final State state;
   private final List<Identity> caller;
@@ -70,7 +70,7 @@ final class GrantsReader {
       throw Problem.badArguments("auth would depend on who applies the file; name the identity");
     } else if (PLACEHOLDER.matcher(who).find()) {
       throw Problem.badArguments(
-          "an identity is no pattern or template; name each identity, or use world:anyone");
+          "an identity is no pattern or template, and has no empty name; name each identity, or use world:anyone");
     } else if (scheme.equals("digest") && !HashedPassword.isWellFormed(id)) {
       throw Problem.badArguments(
           "expected digest:USER:HASH; compute the hash with: " + HashedPassword.HASH_COMMAND);

@@ -60,7 +60,7 @@ record SetupChecks(State state, HttpCaller caller) {
   }
 
   void requireNoLockout(Setup setup, ApplySetup command) {
-    Policies target = SetupDiff.withPolicies(state, command.policies()).policies();
+    Policies target = state.policies().withAll(command.policies());
     for (Command.OfPolicy change : command.policies()) {
       if (!target.isAllowed(Acl.ADMIN, caller.identities(), change.path(), Acl.OPEN)) {
         String detail =
@@ -85,15 +85,6 @@ record SetupChecks(State state, HttpCaller caller) {
                 .formatted(path);
         throw setup.locate(new Problem(409, "NOTREADONLY", detail), path);
       }
-    }
-  }
-
-  void requireWorkingQueues(Setup setup, ApplySetup command) {
-    var mistake =
-        QueueProbe.mistakes(setup, state, command).entrySet().stream().findFirst().orElse(null);
-    if (mistake != null) {
-      Problem problem = Problems.of(mistake.getValue(), command, caller, state.settings());
-      throw setup.locate(problem.markPredicted(), mistake.getKey().queue());
     }
   }
 

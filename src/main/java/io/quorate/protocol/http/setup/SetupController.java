@@ -6,6 +6,7 @@ import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.HttpCaller;
+import io.quorate.protocol.http.exchange.IdempotencyKeys;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
@@ -80,16 +81,21 @@ class SetupController implements SetupApi {
     boolean deletes = target.flag("delete");
     ZPath root = rootOf(target);
     byte[] body = bodyReader.readJson(request, MAX_BODY_BYTES);
-    // A repeated request finds nothing to change, so it needs no idempotency key. The ACLs of new
-    // folders must not depend on who applies the setup.
+    // The ACLs of new folders must not depend on who applies the setup.
     WriteOptions given = submitter.writeOptions(request, target, body);
     HttpCaller caller = given.caller().withDefaultAcl(Submission.DefaultAcl.OPEN);
     var options =
         new WriteOptions(
-            caller, given.session(), null, given.fencingConditions(), given.scheduling());
+            caller,
+            given.session(),
+            given.idempotencyKey(),
+            given.fencingConditions(),
+            given.scheduling());
     State state = stateReader.linearizableState();
     if (state.level() < FormatLevel.SETUP) {
       throw NotAppliedException.upgrading();
+    } else if (!isDryRun && IdempotencyKeys.isRetry(options.idempotencyKey(), state)) {
+      return replay(options, state);
     }
 
     JsonNode json = bodyReader.json(request, body);
@@ -97,10 +103,12 @@ class SetupController implements SetupApi {
     RequestWork.reserveUpTo(workBytes);
     Setup setup =
         RequestWork.compute(workBytes, () -> SetupReader.read(json, state, caller.identities()));
-    ApplySetup wanted =
+    var checks = new SetupChecks(state, caller);
+    checks.requireAdministered(setup.scope(), Command.SetupMode.REVOKING, setup::locate);
+    ApplySetup command =
         RequestWork.compute(
             workBytes, () -> SetupDiff.between(state, setup, caller.identities(), deletes));
-    var warnings = new ArrayList<>(check(state, caller, setup, wanted));
+    var warnings = new ArrayList<>(check(checks, setup, command));
     var planner =
         new SetupPlanner(
             state,
@@ -109,28 +117,34 @@ class SetupController implements SetupApi {
             deletes,
             preview ->
                 accessGuard.checkSetup(target, options, state, preview.after(), preview.command()));
-    SetupPreview plan = planner.plan(wanted);
-    long droppedVersions = planner.countDropped(plan);
+    SetupPreview plan = planner.plan(command);
     boolean hasWrites = plan.after().zxid() != state.zxid();
-    String etag = "s" + Long.toHexString(wanted.expectedHash());
-
+    long hash = setup.scope().hashOf(state, path -> state.mayListPolicy(caller.identities(), path));
+    String etag = "s" + Long.toHexString(hash);
     if (hasWrites) {
       requireUnchanged(ConditionalHeaders.writePrecondition(request, target), etag, state);
     }
-    var outcome = new SetupOutcome(plan.command(), plan.outcome(), state.zxid());
+    if (!deletes && planner.countDropped(plan) > 0) {
+      Problem dropping = SetupPlanner.droppingProblem(planner.countDropped(plan));
+      if (!isDryRun) {
+        throw dropping;
+      }
+      warnings.add(new Warning("apply would fail: " + dropping.getMessage(), null));
+    }
+    long zxid = state.zxid();
     if (isDryRun) {
-      warnings.addAll(DataWarnings.of(setup, plan, caller.identities(), validator));
-    } else if (droppedVersions > 0 && !deletes) {
-      throw SetupPlanner.droppingProblem(droppedVersions);
+      warnings.addAll(DataWarnings.of(setup, state, plan, caller.identities(), validator));
     } else if (hasWrites) {
-      outcome = submit(options, planner, plan);
+      Submitted submitted = submit(options, planner, plan);
+      if (submitted.result().duplicate()) { // a concurrent attempt was first
+        return replay(options, state);
+      }
+      plan = submitted.plan();
+      zxid = submitted.result().zxid();
     }
 
     var report = new SetupReport(setup, state, plan.after(), caller.identities());
-    Map<Command, Problem> omitted = planner.omittedIn(outcome.command(), outcome.outcome());
-    var applied = new ArrayList<>(outcome.command().changes());
-    applied.removeIf(omitted::containsKey);
-    List<ZPath> created = outcome.command().folders().isEmpty() ? List.of() : plan.created();
+    Map<Command, Problem> omitted = planner.omittedIn(plan);
     warnings.addAll(report.skippedFolders(omitted));
     if (!deletes) {
       warnings.addAll(report.unlisted());
@@ -139,28 +153,43 @@ class SetupController implements SetupApi {
         new SetupSchemas.Result(
             etag,
             hasWrites && !isDryRun,
-            report.changes(applied),
-            created.stream().map(ZPath::toString).toList(),
-            droppedVersions,
+            report.changes(command, omitted.keySet()),
+            plan.created().stream().map(ZPath::toString).toList(),
+            planner.countDropped(plan),
             report.omissions(omitted),
             deletes ? report.outside(root) : List.of(),
-            deletes ? List.of() : report.keptAccess(outcome.command()),
+            deletes ? List.of() : report.retainedAccess(command),
             warnings);
-    return Response.of(200).zxid(outcome.zxid()).etag(etag).json(result);
+    return Response.of(200).zxid(zxid).etag(etag).json(result);
   }
 
-  private record SetupOutcome(ApplySetup command, Outcome outcome, long zxid) {}
+  /** Responds to a retry with what the cluster has stored: the rejection, or the first omission. */
+  private Response replay(WriteOptions options, State state) {
+    var noOp = new Command.Multi(List.of());
+    WriteResult result = submitter.submit(options, noOp);
+    if (result.outcome() instanceof Outcome.MultiRejected failed) {
+      throw Problems.of(failed.rejection(), noOp, options.caller(), state.settings())
+          .markCommitted(result);
+    }
+    var omitted = new ArrayList<SetupSchemas.Omission>();
+    for (Outcome stored : ((Outcome.MultiResult) result.outcome()).results()) {
+      if (stored instanceof Outcome.Rejected first) {
+        omitted.add(
+            new SetupSchemas.Omission(null, null, first.code().name(), first.detail(), null));
+      }
+    }
+    return Response.of(200, result)
+        .json(new SetupSchemas.Result(null, true, null, null, null, omitted, null, null, null));
+  }
+
+  private record Submitted(SetupPreview plan, WriteResult result) {}
 
   /** Returns the warnings of the checks. */
-  private List<Warning> check(State state, HttpCaller caller, Setup setup, ApplySetup command) {
-    var checks = new SetupChecks(state, caller);
+  private List<Warning> check(SetupChecks checks, Setup setup, ApplySetup command) {
     checks.requireAdministered(setup.scope(), command.mode(), setup::locate);
     checks.requireNoLockout(setup, command);
     checks.requireNotMirrored(setup, command);
-    List<Warning> warnings =
-        await(validator.submit(request -> checks.checkSchemas(setup, command, request)));
-    checks.requireWorkingQueues(setup, command);
-    return warnings;
+    return await(validator.submit(request -> checks.checkSchemas(setup, command, request)));
   }
 
   private static void requireUnchanged(Precondition requested, String etag, State state) {
@@ -176,23 +205,25 @@ class SetupController implements SetupApi {
   }
 
   /** If the data has filled the heap or the disk, a revocation changes only the policies. */
-  private SetupOutcome submit(WriteOptions options, SetupPlanner planner, SetupPreview plan) {
-    ApplySetup command = plan.command();
+  private Submitted submit(WriteOptions options, SetupPlanner planner, SetupPreview whole) {
+    SetupPreview plan = whole;
     WriteResult result;
     try {
-      result = submitter.submit(options, command);
+      result = submitter.submit(options, plan.command());
     } catch (NotAppliedException e) {
       boolean isFull = e.reason() == Reason.HEAP_FULL || e.reason() == Reason.DISK_FULL;
-      if (!isFull || command.mode() != Command.SetupMode.REVOKING) {
+      if (!isFull || plan.command().mode() != Command.SetupMode.REVOKING) {
         throw e;
       }
-      command = planner.onlyPolicies(plan, Problems.of(e));
-      result = submitter.submit(options, command);
+      plan = planner.planPolicies(plan.command(), Problems.of(e));
+      result = submitter.submit(options, plan.command());
     }
-    if (result.outcome().isRejection()) {
-      throw planner.rejectionOf(command, result.outcome()).markCommitted(result);
+    if (result.duplicate()) {
+      return new Submitted(plan, result);
+    } else if (result.outcome().isRejection()) {
+      throw planner.rejectionOf(plan.command(), result.outcome()).markCommitted(result);
     }
-    return new SetupOutcome(command, result.outcome(), result.zxid());
+    return new Submitted(plan.correctedBy(result), result);
   }
 
   @Override

@@ -41,21 +41,15 @@ final class SetupDiff {
    */
   static ApplySetup between(State state, Setup setup, List<Identity> caller, boolean deletes) {
     List<Command.OfPolicy> policies = policyChanges(state, setup, deletes);
-    State target = withPolicies(state, policies);
+    State target = state.withPolicies(state.policies().withAll(policies));
     boolean revokes =
         policies.stream()
             .map(Command.OfPolicy::path)
             .anyMatch(path -> !Grants.at(state, path).minus(Grants.at(target, path)).isEmpty());
-    // Apply denies the change of an unreadable queue, so its settings cannot be guessed.
-    Predicate<ZPath> isUnreadable =
-        path ->
-            state.find(path) != null
-                && !state.isAllowedAt(Acl.READ, caller, path)
-                && !target.isAllowedAt(Acl.READ, caller, path);
+    // An unreadable queue always differs, so that its settings cannot be guessed.
     List<SetQueue> queues =
         setup.queues().values().stream()
-            .filter(
-                set -> isUnreadable.test(set.queue()) || !set.equals(queueAt(state, set.queue())))
+            .filter(set -> !readableQueue(state, caller, set.queue()).equals(Optional.of(set)))
             .toList();
     return new ApplySetup(
         setup.scope(),
@@ -64,21 +58,8 @@ final class SetupDiff {
         policies,
         ruleChanges(state, setup, deletes),
         folders(state, setup, queues),
-        queues);
-  }
-
-  /** Returns {@code state} with only its policies changed. */
-  static State withPolicies(State state, List<Command.OfPolicy> changes) {
-    var added = new ArrayList<Policy>();
-    var removed = new ArrayList<ZPath>();
-    for (Command.OfPolicy change : changes) {
-      if (change instanceof Command.SetPolicy(ZPath path, Acl grants)) {
-        added.add(new Policy(path, grants));
-      } else {
-        removed.add(change.path());
-      }
-    }
-    return state.withPolicies(state.policies().withAll(added, removed));
+        queues,
+        List.of());
   }
 
   private static List<Command.OfPolicy> policyChanges(State state, Setup setup, boolean deletes) {
@@ -99,7 +80,7 @@ final class SetupDiff {
     return changes;
   }
 
-  static boolean hasPolicy(State state, ZPath path, Grants grants) {
+  private static boolean hasPolicy(State state, ZPath path, Grants grants) {
     return state.policies().at(path) instanceof Policy stored
         && Grants.of(stored.grants()).equals(grants);
   }
@@ -152,20 +133,29 @@ final class SetupDiff {
         && a.numberValue().doubleValue() == b.numberValue().doubleValue();
   }
 
-  /** Returns the stored settings of a queue, or their defaults. */
-  static SetQueue queueAt(State state, ZPath path) {
-    ItemQueue.Config config =
-        state.find(path) instanceof Znode node
-            ? ItemQueue.Config.of(path, node, state.level())
-            : ItemQueue.Config.DEFAULT;
-    return new SetQueue(path, config.maxAttempts(), config.deadLetterQueue(), config.maxItems());
+  /** Returns the stored settings of a queue, or their defaults, if the caller may read them. */
+  static Optional<SetQueue> readableQueue(State state, List<Identity> caller, ZPath path) {
+    ItemQueue.Config config = ItemQueue.Config.DEFAULT;
+    if (state.find(path) instanceof Znode node) {
+      if (!state.isAllowed(Acl.READ, caller, path, node)) {
+        return Optional.empty();
+      }
+      config = ItemQueue.Config.of(path, node, state.level());
+    }
+    return Optional.of(
+        new SetQueue(path, config.maxAttempts(), config.deadLetterQueue(), config.maxItems()));
+  }
+
+  static boolean hasSettings(SetQueue set) {
+    return !set.equals(new SetQueue(set.queue(), 0, null, ItemQueue.Config.DEFAULT_MAX_ITEMS));
   }
 
   /**
    * Returns the creations of the missing paths. Those that {@code queues} need are first, so that
    * no other takes their place in a quota.
    */
-  static List<Command.Create> folders(State state, Setup setup, Collection<SetQueue> queues) {
+  private static List<Command.Create> folders(
+      State state, Setup setup, Collection<SetQueue> queues) {
     var needed = new TreeSet<ZPath>(ZPath.DEPTH_FIRST);
     for (SetQueue set : queues) {
       needed.add(set.queue());

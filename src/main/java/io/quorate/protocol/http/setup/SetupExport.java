@@ -16,13 +16,11 @@ import io.quorate.state.rules.RuleSet;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
-import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -45,13 +43,14 @@ final class SetupExport {
     var queues = new HashMap<ZPath, SetQueue>();
     scope.forEachZnode(
         state,
-        (path, node) ->
-            readableQueue(state, caller, path, node)
-                .ifPresent(
-                    queue -> {
-                      RequestWork.reserve(ENTRY_BYTES + 2L * path.toString().length());
-                      queues.put(path, queue);
-                    }));
+        (path, node) -> {
+          if (RecipeZnodes.hasQueueSettings(state.tree(), path, node)) {
+            RequestWork.reserve(ENTRY_BYTES + 2L * path.toString().length());
+            SetupDiff.readableQueue(state, caller, path)
+                .filter(SetupDiff::hasSettings)
+                .ifPresent(queue -> queues.put(path, queue));
+          }
+        });
     var paths = new TreeSet<ZPath>(ZPath.DEPTH_FIRST);
     Stream.of(Set.of(root), policies.keySet(), rules.keySet(), queues.keySet())
         .forEach(paths::addAll);
@@ -72,17 +71,6 @@ final class SetupExport {
               queues.get(path) instanceof SetQueue set ? SetupSchemas.Queue.of(set) : null));
     }
     return entries;
-  }
-
-  /**
-   * Returns the settings of a queue, unless they are the defaults or the caller may not read them.
-   */
-  static Optional<SetQueue> readableQueue(
-      State state, List<Identity> caller, ZPath path, Znode node) {
-    return RecipeZnodes.hasQueueSettings(state.tree(), path, node)
-            && state.isAllowed(Acl.READ, caller, path, node)
-        ? Optional.of(SetupDiff.queueAt(state, path)).filter(QueueProbe::hasSettings)
-        : Optional.empty();
   }
 
   private static boolean includes(Grants grants, Grants inherited) {

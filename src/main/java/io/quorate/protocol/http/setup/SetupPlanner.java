@@ -14,7 +14,6 @@ import io.quorate.state.State;
 import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.tree.ZPath;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,16 +21,11 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Dry-runs the command of one setup until nothing obstructs it. An obstacle is an error, unless the
- * setup revokes a permission. Then its change is taken out, so that the others need not be omitted
- * with it. Not thread-safe.
+ * Dry-runs the command of one setup, and checks what apply does not: wider access and dropped
+ * versions. A change that fails such a check is an error, or withheld if the setup revokes a
+ * permission. Not thread-safe.
  */
 final class SetupPlanner {
-  /**
-   * Each dry run may use the whole work budget. After this many, only policies and folders stay.
-   */
-  private static final int MAX_DRY_RUNS = 10;
-
   /** Finds the changes that would widen access; see {@link WiderAccessGuard#checkSetup}. */
   interface AccessCheck extends Function<SetupPreview, Map<Command, Problem>> {}
 
@@ -40,7 +34,7 @@ final class SetupPlanner {
   private final WriteOptions options;
   private final boolean deletes;
   private final AccessCheck accessCheck;
-  private final Map<Command, Problem> omitted = new LinkedHashMap<>();
+  private final Map<Command, Problem> withheld = new HashMap<>();
 
   SetupPlanner(
       State state, Setup setup, WriteOptions options, boolean deletes, AccessCheck accessCheck) {
@@ -54,83 +48,62 @@ final class SetupPlanner {
   /**
    * @throws Problem if the command would be rejected
    */
-  SetupPreview plan(ApplySetup wanted) {
-    ApplySetup command = wanted;
-    for (int dryRuns = 1; ; dryRuns++) {
-      var preview = SetupPreview.of(command, options.submission(command), state);
-      if (preview.outcome().isRejection()) {
-        throw rejectionOf(command, preview.outcome()).markPredicted().atZxid(state.zxid());
+  SetupPreview plan(ApplySetup command) {
+    SetupPreview preview = dryRun(command);
+    withheld.putAll(accessCheck.apply(preview));
+    if (command.mode() == Command.SetupMode.STRICT) {
+      for (Command change : command.changes()) {
+        if (withheld.get(change) instanceof Problem problem) {
+          throw setup.locate(problem, pathOf(change)).atZxid(state.zxid());
+        }
       }
-      Map<Command, Problem> obstacles = obstaclesOf(preview);
-      if (obstacles.isEmpty()) {
-        return preview;
-      } else if (command.mode() == Command.SetupMode.STRICT) {
-        Command first =
-            command.changes().stream().filter(obstacles::containsKey).findFirst().orElseThrow();
-        throw setup
-            .locate(requireNonNull(obstacles.get(first)), pathOf(first))
-            .atZxid(state.zxid());
-      }
-      if (dryRuns == MAX_DRY_RUNS) {
-        Problem related = problemOf(command, ApplySetup.OMITTED_WITH_OTHERS);
-        command.rules().forEach(change -> obstacles.putIfAbsent(change, related));
-        command.queues().forEach(change -> obstacles.putIfAbsent(change, related));
-      }
-      command = omit(preview, obstacles);
+      return preview;
     }
-  }
-
-  /**
-   * Returns the changes that were taken out of {@code command}, and those that apply has omitted.
-   */
-  Map<Command, Problem> omittedIn(ApplySetup command, Outcome outcome) {
-    var all = new LinkedHashMap<>(omitted);
-    SetupPreview.omissions(command, outcome)
-        .forEach((change, rejection) -> all.put(change, problemOf(command, rejection)));
-    return all;
-  }
-
-  /** Takes all but the policies out of a plan. */
-  ApplySetup onlyPolicies(SetupPreview plan, Problem cause) {
-    var obstacles = new HashMap<Command, Problem>();
-    plan.command().changes().stream()
-        .filter(change -> !(change instanceof Command.OfPolicy))
-        .forEach(change -> obstacles.put(change, cause));
-    return omit(plan, obstacles);
-  }
-
-  /** The rules come first, since the other checks need the state that they lead to. */
-  private Map<Command, Problem> obstaclesOf(SetupPreview preview) {
-    Map<Command, Problem> obstacles = rejectedChanges(preview, Command.OfRules.class);
-    if (obstacles.isEmpty()) {
-      obstacles.putAll(droppingChanges(preview));
-    }
-    if (obstacles.isEmpty()) {
-      obstacles.putAll(accessCheck.apply(preview));
-    }
-    return obstacles.isEmpty() ? rejectedChanges(preview, Command.SetQueue.class) : obstacles;
-  }
-
-  private Map<Command, Problem> rejectedChanges(
-      SetupPreview preview, Class<? extends Command> kind) {
-    var problems = new HashMap<Command, Problem>();
-    preview
-        .obstacles(kind)
-        .forEach(
-            (change, rejection) -> problems.put(change, problemOf(preview.command(), rejection)));
-    return problems;
-  }
-
-  /** Without a revocation, a plan shows the dropped versions, and only applying it is an error. */
-  private Map<Command, Problem> droppingChanges(SetupPreview preview) {
-    boolean mustKeep = !deletes && preview.command().mode() == Command.SetupMode.REVOKING;
-    long dropped = mustKeep ? countDropped(preview) : 0;
-    var problems = new HashMap<Command, Problem>();
-    for (Command.OfRules change : preview.command().rules()) {
+    long dropped = deletes ? 0 : countDropped(preview);
+    for (Command.OfRules change : command.rules()) {
       if (dropped > 0 && losesVersions(pathOf(change), preview.after())) {
-        problems.put(change, droppingProblem(dropped));
+        withheld.put(change, droppingProblem(dropped));
       }
     }
+    // The checks have not seen the effect of an omitted policy or rule, so it must stay omitted.
+    preview
+        .omissions()
+        .forEach(
+            (change, rejection) -> {
+              if (change instanceof Command.OfPolicy
+                  && rejection.equals(ApplySetup.OMITTED_WITH_OTHERS)) {
+                withheld.remove(change); // its rules are withheld
+              } else if (change instanceof Command.OfPolicy || change instanceof Command.OfRules) {
+                withheld.put(change, problemOf(command, rejection));
+              }
+            });
+    return withheld.isEmpty() ? preview : dryRun(command.withholding(withheld::containsKey));
+  }
+
+  /** Returns the plan in which all changes but those of policies are withheld. */
+  SetupPreview planPolicies(ApplySetup command, Problem cause) {
+    command.changes().stream()
+        .filter(change -> !(change instanceof Command.OfPolicy))
+        .forEach(change -> withheld.putIfAbsent(change, cause));
+    return dryRun(command.withholding(withheld::containsKey));
+  }
+
+  private SetupPreview dryRun(ApplySetup command) {
+    var preview = SetupPreview.of(command, options.withKey(null).submission(command), state);
+    if (preview.outcome().isRejection()) {
+      throw rejectionOf(command, preview.outcome()).markPredicted().atZxid(state.zxid());
+    }
+    return preview;
+  }
+
+  /** Returns the error of each omitted change. */
+  Map<Command, Problem> omittedIn(SetupPreview plan) {
+    var problems = new LinkedHashMap<Command, Problem>();
+    plan.omissions()
+        .forEach(
+            (change, rejection) ->
+                problems.put(
+                    change, withheld.getOrDefault(change, problemOf(plan.command(), rejection))));
     return problems;
   }
 
@@ -149,39 +122,6 @@ final class SetupPlanner {
   static Problem droppingProblem(long dropped) {
     return new Problem(
         409, "CONFLICT", "dropping " + dropped + " kept versions needs --delete (delete=true)");
-  }
-
-  /** Returns the command without the obstructed changes. A policy still loses what it must lose. */
-  private ApplySetup omit(SetupPreview preview, Map<Command, Problem> obstacles) {
-    omitted.putAll(obstacles);
-    ApplySetup command = preview.command();
-    var policies = new ArrayList<Command.OfPolicy>();
-    for (Command.OfPolicy change : command.policies()) {
-      ZPath path = change.path();
-      if (!obstacles.containsKey(change)) {
-        policies.add(change);
-        continue;
-      }
-      Grants common =
-          Grants.of(
-              Grants.at(state, path).toAcl().intersect(Grants.at(preview.after(), path).toAcl()));
-      if (!SetupDiff.hasPolicy(state, path, common)) {
-        policies.add(new Command.SetPolicy(path, common.toAcl()));
-      }
-    }
-    return new ApplySetup(
-        command.scope(),
-        command.expectedHash(),
-        command.mode(),
-        policies,
-        without(command.rules(), obstacles),
-        without(command.folders(), obstacles),
-        without(command.queues(), obstacles));
-  }
-
-  private static <C extends Command> List<C> without(
-      List<C> changes, Map<Command, Problem> obstacles) {
-    return changes.stream().filter(change -> !obstacles.containsKey(change)).toList();
   }
 
   /** Returns the error of a command whose outcome is a rejection. */

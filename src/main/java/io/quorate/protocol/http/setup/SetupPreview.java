@@ -2,6 +2,7 @@ package io.quorate.protocol.http.setup;
 
 import io.quorate.protocol.http.exchange.RequestWork;
 import io.quorate.server.DryRun;
+import io.quorate.server.WriteResult;
 import io.quorate.state.Command;
 import io.quorate.state.Command.ApplySetup;
 import io.quorate.state.Outcome;
@@ -51,30 +52,26 @@ record SetupPreview(ApplySetup command, Outcome outcome, State after, List<ZPath
         command, applied.result().outcome(), DryRun.asServed(applied.state(), state), created);
   }
 
-  /** Returns the rejection of each change that {@code outcome} omits, in the command's order. */
-  static Map<Command, Rejected> omissions(ApplySetup command, Outcome outcome) {
+  /** Returns the rejection of each omitted change, in the command's order. */
+  Map<Command, Rejected> omissions() {
     var rejections = new LinkedHashMap<Command, Rejected>();
     List<Command> changes = command.changes();
-    if (outcome instanceof Outcome.MultiResult all) {
-      for (int i = 0; i < changes.size(); i++) {
-        if (all.results().get(i) instanceof Rejected rejection) {
-          rejections.put(changes.get(i), rejection);
-        }
+    List<Outcome> results = ((Outcome.MultiResult) outcome).results();
+    for (int i = 0; i < changes.size(); i++) {
+      if (results.get(i) instanceof Rejected rejection) {
+        rejections.put(changes.get(i), rejection);
       }
     }
     return rejections;
   }
 
-  /** Returns the changes of one kind that are impossible by themselves. */
-  <C extends Command> Map<C, Rejected> obstacles(Class<C> kind) {
-    var obstacles = new LinkedHashMap<C, Rejected>();
-    omissions(command, outcome)
-        .forEach(
-            (change, rejection) -> {
-              if (kind.isInstance(change) && !rejection.equals(ApplySetup.OMITTED_WITH_OTHERS)) {
-                obstacles.put(kind.cast(change), rejection);
-              }
-            });
-    return obstacles;
+  /** Returns this plan, corrected if the data has changed before its command was applied. */
+  SetupPreview correctedBy(WriteResult result) {
+    if (result.outcome().equals(outcome)) {
+      return this;
+    }
+    State actual = result.state();
+    List<ZPath> existing = created.stream().filter(path -> actual.find(path) != null).toList();
+    return new SetupPreview(command, result.outcome(), actual, existing);
   }
 }

@@ -13,6 +13,7 @@ import io.quorate.state.State;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.RuleSet;
+import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.ZPath;
@@ -42,13 +43,22 @@ final class SetupReader {
   /** No deeper znode can be created. */
   private static final int MAX_DEPTH = 500;
 
-  /** A glob, a wildcard of Vault, or the variable of a template. */
+  /** The cluster's 10,000 policies and 2,000 rules, and 8,000 other paths. */
+  private static final int MAX_ENTRIES = 20_000;
+
+  /** The paths of the policies and rules count toward their limits, so any stored ones fit. */
+  private static final long MAX_PATH_CHARS = Policies.MAX_CHARS + Rules.MAX_BYTES;
+
+  /** The variable of a shell or a template. A name such as Outer$Inner is none. */
+  static final String VARIABLE =
+      "\\$[({]|\\$[A-Z_][A-Z0-9_]+\\b|(?<!\\w)\\$[A-Za-z]|%[A-Z_]{3,}%|<[A-Za-z][\\w-]*>|\\{\\{[^,{]*}}";
+
+  /** A glob, a wildcard of Vault, or a variable. */
   private static final Pattern PLACEHOLDER =
-      Pattern.compile("\\*|/\\+(/|$)|\\{[^{}/]*,|\\$\\{|\\{\\{");
+      Pattern.compile("\\*|/\\+(/|$)|\\{[^{}/]*,|\\{\\{|" + VARIABLE);
 
   /** The same in a rule's match, which is a glob. */
-  private static final Pattern PLACEHOLDER_IN_MATCH =
-      Pattern.compile("(^|/)\\+(/|$)|\\$\\{|\\{\\{[^,]*}}");
+  private static final Pattern PLACEHOLDER_IN_MATCH = Pattern.compile("(^|/)\\+(/|$)|" + VARIABLE);
 
   private final State state;
   private final List<Identity> caller;
@@ -59,6 +69,7 @@ final class SetupReader {
   private final Map<ZPath, List<Rule>> rules = new TreeMap<>(ZPath.DEPTH_FIRST);
   private final Map<ZPath, SetQueue> queues = new TreeMap<>(ZPath.DEPTH_FIRST);
   private final Set<ZPath> deadLetterQueues = new HashSet<>();
+  private long pathChars;
 
   private SetupReader(State state, List<Identity> caller) {
     this.state = state;
@@ -71,8 +82,11 @@ final class SetupReader {
    * @throws Problem with the pointer to the first error
    */
   static Setup read(JsonNode body, State state, List<Identity> caller) {
+    if (body.size() > MAX_ENTRIES) {
+      throw Problem.tooLarge("a setup has at most " + MAX_ENTRIES + " paths; split it");
+    }
     var reader = new SetupReader(state, caller);
-    new Field("", body, "")
+    new Field("", body, "", null)
         .fields("a mapping of paths such as /teams/shop")
         .forEach(reader::readEntry);
     var scope = new SetupScope(List.copyOf(reader.paths));
@@ -123,6 +137,11 @@ final class SetupReader {
   }
 
   private ZPath path(String text, Field source) {
+    pathChars += text.length();
+    if (pathChars > MAX_PATH_CHARS) {
+      throw Problem.tooLarge(
+          "the paths of a setup have at most " + MAX_PATH_CHARS + " characters; split it");
+    }
     if (!text.startsWith("/")) {
       throw source.error("expected a path that begins with a slash; check the indentation");
     }
@@ -138,7 +157,7 @@ final class SetupReader {
     if (path.depth() > MAX_DEPTH) {
       throw source.error("a path has at most " + MAX_DEPTH + " segments");
     }
-    if (PLACEHOLDER.matcher(text).find() && !hasValueWithin(path)) {
+    if (PLACEHOLDER.matcher(text).find() && !isInUse(path)) {
       throw source.error(
           "a path is no pattern or template, so %s would be a literal name; list each path, or use a rule's match"
               .formatted(text));
@@ -146,9 +165,13 @@ final class SetupReader {
     return path;
   }
 
-  private boolean hasValueWithin(ZPath root) {
+  /** Whether a policy or rule is stored at {@code root}, or a value at or below it. */
+  private boolean isInUse(ZPath root) {
     if (!SetupScope.mayAdminister(state, caller, root, Command.SetupMode.REVOKING)) {
       return false;
+    } else if (state.policies().at(root) != null
+        || state.rules().at(new RuleScope.Subtree(root)) != null) {
+      return true;
     }
     var found = new AtomicBoolean(state.find(root) instanceof Znode top && top.dataLength() > 0);
     state

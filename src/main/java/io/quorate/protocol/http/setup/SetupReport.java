@@ -3,9 +3,9 @@ package io.quorate.protocol.http.setup;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.setup.SetupSchemas.Change;
-import io.quorate.protocol.http.setup.SetupSchemas.KeptAccess;
 import io.quorate.protocol.http.setup.SetupSchemas.Omission;
 import io.quorate.protocol.http.setup.SetupSchemas.Outside;
+import io.quorate.protocol.http.setup.SetupSchemas.RetainedAccess;
 import io.quorate.protocol.http.setup.SetupSchemas.Warning;
 import io.quorate.state.Command;
 import io.quorate.state.Command.ApplySetup;
@@ -22,20 +22,30 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Describes the changes of a setup for its reviewer, and the access that they leave in place. */
 record SetupReport(Setup setup, State before, State after, List<Identity> caller) {
-  List<Change> changes(List<Command> applied) {
-    return applied.stream()
+  /** Includes the policies that have only lost permissions, because their change is omitted. */
+  List<Change> changes(ApplySetup command, Set<Command> omitted) {
+    return command.changes().stream()
         .filter(change -> !(change instanceof Command.Create))
+        .filter(change -> !omitted.contains(change) || hasChangedPolicy(change))
         .sorted(Comparator.comparing(SetupPlanner::pathOf, ZPath.DEPTH_FIRST))
         .map(this::describe)
         .toList();
   }
 
+  private boolean hasChangedPolicy(Command change) {
+    return change instanceof Command.OfPolicy policy
+        && !Objects.equals(before.policies().at(policy.path()), after.policies().at(policy.path()));
+  }
+
+  /** The changes that only depend on another come last. */
   List<Omission> omissions(Map<Command, Problem> omitted) {
     var omissions = new ArrayList<Omission>();
     omitted.forEach(
@@ -51,7 +61,8 @@ record SetupReport(Setup setup, State before, State after, List<Identity> caller
                     setup.pointerTo(path)));
           }
         });
-    omissions.sort(Comparator.comparing(Omission::path).thenComparing(Omission::section));
+    String dependent = ApplySetup.OMITTED_WITH_OTHERS.detail();
+    omissions.sort(Comparator.comparing(omission -> omission.detail().equals(dependent)));
     return omissions;
   }
 
@@ -96,21 +107,22 @@ record SetupReport(Setup setup, State before, State after, List<Identity> caller
       SetupDiff.onlyIn(old, changed).forEach(rule -> details.add("- " + rule));
       SetupDiff.onlyIn(changed, old).forEach(rule -> details.add("+ " + rule));
     } else if (change instanceof SetQueue set) {
-      SetQueue old = SetupDiff.queueAt(before, path);
-      isNew = !QueueProbe.hasSettings(old);
-      if (!isNew) {
-        details.add("- " + Json.MAPPER.writeValueAsString(SetupSchemas.Queue.of(old)));
+      Optional<SetQueue> old = SetupDiff.readableQueue(before, caller, path);
+      isNew = old.isPresent() && !SetupDiff.hasSettings(old.get());
+      if (old.isPresent() && !isNew) {
+        details.add("- " + Json.MAPPER.writeValueAsString(SetupSchemas.Queue.of(old.get())));
       }
       details.add("+ " + Json.MAPPER.writeValueAsString(SetupSchemas.Queue.of(set)));
     } else {
       isNew = before.policies().at(path) == null;
-      if (change instanceof Command.SetPolicy set) {
-        details.addAll(Grants.of(set.grants()).describe("grants %s %s"));
+      if (after.policies().at(path) instanceof Policy policy) {
+        details.addAll(Grants.of(policy.grants()).describe("grants %s %s"));
       }
       details.addAll(accessChanges(path));
     }
     boolean isRemoval =
-        change instanceof Command.RemovePolicy || change instanceof Command.RemoveRules;
+        (change instanceof Command.RemovePolicy && after.policies().at(path) == null)
+            || change instanceof Command.RemoveRules;
     String action = isRemoval ? "remove" : "change";
     return new Change(isNew ? "add" : action, sectionOf(change), path.toString(), details);
   }
@@ -142,11 +154,13 @@ record SetupReport(Setup setup, State before, State after, List<Identity> caller
     return Grants.at(before, path).minus(Grants.at(after, path));
   }
 
-  /** Returns the permissions that are lost above a policy that the setup lacks, and kept in it. */
-  List<KeptAccess> keptAccess(ApplySetup command) {
+  /**
+   * Returns the permissions that are lost above a policy that the setup lacks, and retained in it.
+   */
+  List<RetainedAccess> retainedAccess(ApplySetup command) {
     var losses = new HashMap<ZPath, Grants>();
     command.policies().forEach(change -> losses.put(change.path(), lostAt(change.path())));
-    var kept = new ArrayList<KeptAccess>();
+    var retained = new ArrayList<RetainedAccess>();
     for (Policy policy : unlistedPolicies()) {
       var lostAbove = new ArrayList<Grants>();
       for (ZPath path = policy.path(); !path.isRoot(); path = path.parent()) {
@@ -161,15 +175,15 @@ record SetupReport(Setup setup, State before, State after, List<Identity> caller
                         .mapToInt(grants -> grants.maskOf(who))
                         .reduce(0, (a, b) -> a | b);
                 if ((mask & lost) != 0) {
-                  kept.add(
-                      new KeptAccess(
+                  retained.add(
+                      new RetainedAccess(
                           policy.path().toString(),
                           Grants.withoutHash(who),
                           Json.permissions(mask & lost)));
                 }
               });
     }
-    return kept;
+    return retained;
   }
 
   private List<Policy> unlistedPolicies() {

@@ -60,23 +60,26 @@ final class SetupSchemas {
           {"etag":"s9c41d07be2a6f318","applied":false,"changes":[{"action":"add",
           "section":"policy","path":"/teams/shop","details":["grants group:shop read"]}],
           "missingPaths":["/teams/shop"],"droppedVersions":0,"omitted":[],"outside":[],
-          "keptAccess":[],"warnings":[]}""")
-  @Schema(name = "SetupResult")
+          "retainedAccess":[],"warnings":[]}""")
+  @Schema(
+      name = "SetupResult",
+      description = "An idempotent retry gets only applied and the first omission.")
   record Result(
       @Schema(description = "For If-Match: the policies and rules before this request.")
-          String etag,
+          @Nullable String etag,
       @Schema(description = "Whether this request has written anything.") boolean applied,
-      List<Change> changes,
-      @Schema(description = "The paths that are created.") List<String> missingPaths,
-      @Schema(description = "The number of kept versions that are dropped.") long droppedVersions,
+      @Nullable List<Change> changes,
+      @Schema(description = "The paths that are created.") @Nullable List<String> missingPaths,
+      @Schema(description = "The number of kept versions that are dropped.")
+          @Nullable Long droppedVersions,
       @Schema(description = "The changes that a revocation does not wait for.")
           List<Omission> omitted,
       @Schema(description = "With delete=true: what stays, as it is outside the body's paths.")
-          List<Outside> outside,
+          @Nullable List<Outside> outside,
       @Schema(description = "Lost permissions that a policy which the body lacks still grants.")
-          List<KeptAccess> keptAccess,
+          @Nullable List<RetainedAccess> retainedAccess,
       @Schema(description = "Only a dry run has those that concern stored data.")
-          List<Warning> warnings) {}
+          @Nullable List<Warning> warnings) {}
 
   @Schema(name = "SetupChange")
   record Change(
@@ -87,8 +90,8 @@ final class SetupSchemas {
 
   @Schema(name = "SetupOmission")
   record Omission(
-      @Schema(description = "policy, rules, queue or path.") String section,
-      String path,
+      @Schema(description = "policy, rules, queue or path.") @Nullable String section,
+      @Nullable String path,
       String code,
       String detail,
       @Schema(description = POINTER) @Nullable String pointer) {}
@@ -96,8 +99,8 @@ final class SetupSchemas {
   @Schema(name = "SetupOutside")
   record Outside(@Schema(description = "policy or rules.") String section, String path) {}
 
-  @Schema(name = "SetupKeptAccess")
-  record KeptAccess(String path, String who, List<String> perms) {}
+  @Schema(name = "SetupRetainedAccess")
+  record RetainedAccess(String path, String who, List<String> perms) {}
 
   @Schema(name = "SetupWarning")
   record Warning(String detail, @Schema(description = POINTER) @Nullable String pointer) {}

@@ -7,18 +7,22 @@ import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.state.ClusterSettings;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
+import io.quorate.testing.TestServer;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.yaml.snakeyaml.Yaml;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** {@code POST /setup} and {@code GET /setup}. Each test has its own subtree. */
 class SetupHttpTest {
@@ -132,6 +136,16 @@ class SetupHttpTest {
           /apps/*/secrets: {}                           | /~1apps~1*~1secrets      | no pattern
           /apps/+/secrets: {}                           | /~1apps~1+~1secrets      | no pattern
           /apps/${X}: {}                                | /~1apps~1${X}            | no pattern
+          /t/$TEAM/v: {}                                | /~1t~1$TEAM~1v           | no pattern
+          /t/$team: {}                                  | /~1t~1$team              | no pattern
+          /t/$(TEAM): {}                                | /~1t~1$(TEAM)            | no pattern
+          /t/%TEAM%: {}                                 | /~1t~1%TEAM%             | no pattern
+          /t/<team>: {}                                 | /~1t~1<team>             | no pattern
+          /a: {grants: {"x509:CN=$NAME": all}}          | /~1a/grants              | no pattern
+          /a: {grants: {"x509:CN=": all}}               | /~1a/grants              | empty name
+          /a: {grants: {"jwt:*@corp.com": []}}          | /~1a/grants              | no pattern
+          /a: {"digest:u:hunter2": all}                 | /~1a                     | unknown field
+          "digest:u:hunter2": all                       | ``                       | begins with a slash
           /a: {capabilities: [read]}                    | /~1a/capabilities        | unknown field
           /a: {inherit: false}                          | /~1a                     | needs grants
           /a: {grants: null}                            | /~1a/grants              | or {} for none
@@ -173,6 +187,15 @@ class SetupHttpTest {
     operator.put("/znodes/certs/*.example.com/key", "x");
 
     assertThat(apply(yaml).path("changes")).hasSize(1);
+    operator.delete("/znodes/certs/*.example.com/key");
+    assertThat(apply(yaml).path("changes")).as("the stored rule").isEmpty();
+  }
+
+  @Test
+  void namesThatOnlyResembleVariablesAreAccepted() {
+    String yaml = "/names/Outer$Inner/a%2Fb%C3%A9/[::1]: {grants: {x509:CN=*.example.com: read}}";
+
+    assertThat(accepted(OPERATOR, PLAN, yaml).path("changes")).hasSize(1);
   }
 
   @Test
@@ -261,21 +284,175 @@ class SetupHttpTest {
   }
 
   @Test
-  void mistakeOfTheSetupItselfIsAnErrorInARevocationToo() {
+  void planReadsNothingWithThePermissionsThatItOnlyProposes() {
+    apply("/peek: {grants: {CI: [create, write, admin]}}\n/peek/q: {queue: {maxItems: 4711}}");
+    operator.put("/znodes/peek/pw", "\"hunter2\"");
     String yaml =
-        """
-        /same/q: {grants: {group:a: all}, queue: {maxAttempts: 1, dead: /same/dead}, rules: [%s]}
-        /same/dead: {grants: {%s}}
-        """;
-    assertThat(post(OPERATOR, PLAN, yaml.formatted("{format: json}", "")).code())
-        .isEqualTo("INVALIDVALUE");
-    apply(yaml.formatted("", "group:a: read"));
+        "/peek: {grants: {CI: all}, rules: {match: pw, schema: {pattern: ^%s}}}\n/peek/q: {queue: {maxItems: %d}}";
 
-    assertThat(acl("/same/dead")).isEqualTo(Acl.OPEN);
-    assertThat(post(OPERATOR, PLAN, yaml.formatted("{secret: true}", "")).text())
-        .contains("CONFLICT", "are secret");
-    assertThat(post(OPERATOR, PLAN, yaml.formatted("", "group:b: read")).text())
-        .contains("CONFLICT", "admits clients");
+    JsonNode right = accepted(CI, PLAN, yaml.formatted("h", 4711));
+    JsonNode wrong = accepted(CI, PLAN, yaml.formatted("x", 1234));
+
+    assertThat(wrong.toString().replace("^x", "^h").replace("1234", "4711"))
+        .isEqualTo(right.toString());
+  }
+
+  @Test
+  void ruleThatCannotMoveStaysWithItsVersions() {
+    apply("/move: {grants: {CI: all, group:old: read}, rules: {keepVersions: 9}}\n/move/cfg:");
+    List.of("1", "2", "3").forEach(value -> operator.put("/znodes/move/cfg/x", value));
+    restrict("/move/cfg", "a");
+
+    JsonNode result =
+        accepted(CI, DELETE, "/move: {grants: {CI: all}}\n/move/cfg: {rules: {keepVersions: 9}}");
+
+    assertThat(texts(result.path("omitted"), "path")).containsExactly("/move/cfg", "/move");
+    assertThat(result.path("droppedVersions").asInt()).isZero();
+    assertThat(state().rules().keepVersions(ZPath.of("/move/cfg/x"))).isEqualTo(9);
+    assertThat(grants("/move")).doesNotContain("old");
+  }
+
+  private static String grants(String path) {
+    return state().policies().grantsAt(ZPath.of(path)).toString();
+  }
+
+  @Test
+  void grantIsOmittedWithTheSecretRuleBelowIt() {
+    apply("/dash: {grants: {CI: all, group:old: read}}\n/dash/keys:");
+    restrict("/dash/keys", "a");
+    String yaml = "/dash: {grants: {CI: all, TEAM: read}}\n/dash/keys: {rules: {secret: true}}";
+
+    JsonNode plan = accepted(CI, PLAN, yaml);
+    JsonNode result = accepted(CI, APPLY, yaml);
+
+    assertThat(texts(result.path("omitted"), "section")).containsExactly("rules", "policy");
+    assertThat(result.path("changes")).hasSize(1).isEqualTo(plan.path("changes"));
+    assertThat(grants("/dash")).doesNotContain("old", "team");
+  }
+
+  @Test
+  void revocationGrantsNothingAgainstTheAclOfAZnode() {
+    apply("/own: {grants: {CI: all, group:bob: all}}");
+    restrict("/own", "bob");
+
+    JsonNode result = accepted(CI, APPLY, "/own: {grants: {CI: all, world:anyone: read}}");
+
+    assertThat(texts(result.path("omitted"), "code")).containsExactly("NOAUTH");
+    assertThat(grants("/own")).doesNotContain("anyone");
+  }
+
+  @Test
+  void omittedRemovalDoesNotLockOutItsAuthor() {
+    String root = "/lock: {grants: {ip:127.0.0.1: all}}\n";
+    apply(root + "/lock/v: {inherit: false, grants: {CI: admin, TEAM: read}}");
+    operator.put("/znodes/lock/v/x", "x");
+
+    for (int run = 0; run < 2; run++) {
+      assertThat(texts(accepted(CI, DELETE, root).path("omitted"), "code"))
+          .containsExactly("WIDERACCESS");
+    }
+    assertThat(as(CI).get("/znodes/lock/v/x").status()).isEqualTo(403);
+  }
+
+  @Test
+  void hiddenDeadLetterPathIsNotProbed() {
+    var closed = ClusterSettings.DEFAULT.withAccess(ClusterSettings.Access.CLOSED);
+    try (WebServer server = WebServer.start(closed)) {
+      RawHttpClient ci = server.http().as(CI);
+      server.http().as(OPERATOR).post("/setup", json("/t: {grants: {CI: all}}\n/h:"));
+      server.http().as(OPERATOR).put("/znodes/h/value", "x");
+      ci.put("/znodes/t/p", "maxItems=100000\nmaxAttempts=2\ndead=/h/value\npath=/t/p");
+
+      assertThat(ci.post("/setup?" + PLAN, json("/t:")).json().path("warnings").toString())
+          .doesNotContain("/h");
+      for (String dead : List.of("/h/value", "/h/missing")) {
+        String queue = "{maxAttempts: 1, dead: " + dead + "}";
+        assertThat(
+                List.of(
+                    ci.put("/queues/t/q", json(queue)).text(),
+                    ci.post("/setup", json("/t/q: {queue: " + queue + "}")).text()))
+            .allMatch(text -> text.contains("not allowed to access " + dead + ": the cluster"));
+      }
+    }
+  }
+
+  @Test
+  void retryDoesNotUndoALaterRevocation() {
+    String yaml = "/retry: {grants: {CI: all, group:eve: [%s]}}\n";
+    apply(yaml.formatted(""));
+    var paths = new StringBuilder(yaml.formatted("read"));
+    IntStream.range(0, 1_000).forEach(i -> paths.append("/retry/" + i + ":\n"));
+    RawHttpClient keyed = as(CI).with("Idempotency-Key", "grant");
+    RawResponse first = keyed.post("/setup", json(paths.toString()));
+    apply(yaml.formatted(""));
+
+    RawResponse retry = keyed.post("/setup", json(paths.toString()));
+
+    assertThat(first.json().path("changes")).hasSize(1);
+    assertThat(retry.json().toString()).isEqualTo("{\"applied\":true,\"omitted\":[]}");
+    assertThat(grants("/retry")).doesNotContain("eve");
+    assertThat(keyed.post("/setup", "{}").code()).isEqualTo("KEYREUSED");
+  }
+
+  @Test
+  void retryReportsAnOmission() {
+    apply("/again: {grants: {CI: all, group:old: read}}");
+    operator.put("/znodes/again/q", "x");
+    RawHttpClient keyed = as(CI).with("Idempotency-Key", "revoke");
+    String body = json("/again: {grants: {CI: all}}\n/again/q: {queue: {maxItems: 5}}");
+
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThat(keyed.post("/setup", body).json().path("omitted").toString())
+          .contains("has other data");
+    }
+  }
+
+  @Test
+  void applyIsConditionalOnThePolicyAndTheRulesAbove() {
+    apply("/above/a: {grants: {group:x: read}}");
+    for (String change : List.of("grants: {group:eve: all}", "rules: {secret: true}")) {
+      String etag = post(OPERATOR, PLAN + "&" + DELETE, "/above/a:").header("ETag");
+      apply("/above: {" + change + "}");
+
+      RawHttpClient stale = as(OPERATOR).with("If-Match", etag);
+
+      assertThat(stale.post("/setup?" + DELETE, json("/above/a:")).status()).isEqualTo(412);
+    }
+  }
+
+  @Test
+  void etagRevealsNothingOfAHiddenPolicyAbove() {
+    apply("/veiled: {grants: {group:a: read}}\n/veiled/ci: {inherit: false, grants: {CI: all}}");
+    String etag = accepted(CI, PLAN, "/veiled/ci:").path("etag").asString();
+
+    apply("/veiled: {grants: {group:b: read}}");
+
+    assertThat(accepted(CI, PLAN, "/veiled/ci:").path("etag").asString()).isEqualTo(etag);
+  }
+
+  @Test
+  void setupWaitsForTheUpgrade() {
+    TestServer member = TestServer.startAtLevel(FormatLevel.SETUP - 1);
+    try (WebServer server = WebServer.start(member, context -> {})) {
+      for (String parameters : List.of(PLAN, APPLY)) {
+        RawResponse response = server.http().post("/setup?" + parameters, json("/a:"));
+
+        assertThat(response.status()).isEqualTo(503);
+        assertThat(response.code()).isEqualTo("UPGRADING");
+      }
+    }
+  }
+
+  @Test
+  void numberAndLengthOfPathsAreLimited() {
+    Map.of(20_001, 1, 3_000, 2_000)
+        .forEach(
+            (count, length) -> {
+              ObjectNode body = Json.MAPPER.createObjectNode();
+              IntStream.range(0, count).forEach(i -> body.putNull("/" + i + "x".repeat(length)));
+              assertThat(operator.post("/setup", body.toString()).text())
+                  .contains("TOOLARGE", "a setup ha");
+            });
   }
 
   @Test
@@ -350,10 +527,10 @@ class SetupHttpTest {
     JsonNode kept = accepted(OPERATOR, PLAN, yaml);
     JsonNode deleted = accepted(OPERATOR, DELETE + "&path=/stay", yaml);
 
-    assertThat(kept.path("keptAccess").toString())
+    assertThat(kept.path("retainedAccess").toString())
         .isEqualTo("[{\"path\":\"/stay/a/lower\",\"who\":\"group:bob\",\"perms\":[\"read\"]}]");
     assertThat(warnings(kept)).contains("pass --delete: /stay/a/lower");
-    assertThat(deleted.path("keptAccess")).isEmpty();
+    assertThat(deleted.path("retainedAccess")).isEmpty();
     assertThat(texts(deleted.path("outside"), "path")).containsExactly("/stay/b", "/stay/b");
     assertThat(state().policies().toString()).contains("vendor").doesNotContain("bob");
     assertThat(accepted(CI, DELETE + "&path=/stay", "{}").path("outside")).isEmpty();
@@ -373,15 +550,13 @@ class SetupHttpTest {
             PLAN,
             """
             /warn: {grants: {group:a: read}}
-            /warn/orders: {rules: {secret: true}}
             /warn/conf: {rules: [{schema: {note: a}}, {maxCount: 1}]}
             /warn/conf/b:
             """);
 
     assertThat(warnings(plan))
         .contains(
-            "/warn/hidden defeats a grant: group:a is denied read",
-            "the items of /warn/orders are secret",
+            "/warn/hidden overrides a grant: group:a is denied read",
             "violate the rules of /warn/conf: 1, such as /warn/conf/a",
             "/warn/conf exceeds its quota",
             "does not create /warn/conf/b",
