@@ -246,15 +246,14 @@ class SetupCommandsTest {
 
   @Test
   void planNamesWhatTheFileDoesNotControl() throws IOException {
-    apply("/other: {grants: {group:a: all}}\n/own/extra: {grants: {group:a: all}}\n/own/x/y:");
-    run(OPERATOR, "acl /own/x/y group:b:all");
+    apply("/other: {grants: {group:a: all}}\n/own/extra: {grants: {group:a: all}}");
     String yaml = "/own: {grants: {group:a: read}}";
 
     Result plan = setup(OPERATOR, "plan", yaml);
     Result deleted = setup(OPERATOR, "apply --yes --delete /own", yaml);
 
     assertThat(plan.err())
-        .contains("pass --delete: /own/extra", "/own/x/y overrides a grant: group:a is denied read")
+        .contains("pass --delete: /own/extra")
         .containsPattern("outside the file's paths: .*/other");
     assertThat(deleted.out()).contains("- policy /own/extra\n    group:a loses write");
     assertThat(http.get("/policies").text()).contains("/other").doesNotContain("/own/extra");
@@ -377,7 +376,7 @@ class SetupCommandsTest {
         List.of(
             yaml.replace("x509:CN", "X509:cn").replace("read", "Read").replace("json", "JSON"),
             yaml.replace("[all]", "all").replace("1KB", "1024").replace("false", "No"),
-            yaml.replace("1KB", "1Ki").replace("1000", "1_000"),
+            yaml.replace("1KB", "1Ki").replace("1000", "1_000").replace("false", "off"),
             yaml.replace("secret: false", "keepVersions: 0"))) {
       Result plan = setup(OPERATOR, "plan", variant);
       assertThat(plan.out()).as(variant + plan.err()).isEqualTo("no changes\n");

@@ -9,7 +9,6 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.util.HashMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import org.yaml.snakeyaml.nodes.Tag;
@@ -45,17 +44,15 @@ final class SetupConverter {
     FILE,
     ENTRY,
     RULES,
-    FLAG,
     SCHEMA,
     OTHER;
 
     Part child(String field) {
       return switch (this) {
         case FILE -> ENTRY;
-        case ENTRY -> Map.of("rules", RULES, "inherit", FLAG).getOrDefault(field, OTHER);
-        case RULES -> Map.of("schema", SCHEMA, "secret", FLAG).getOrDefault(field, OTHER);
-        case SCHEMA -> SCHEMA;
-        case FLAG, OTHER -> OTHER;
+        case ENTRY -> field.equals("rules") ? RULES : OTHER;
+        case RULES -> field.equals("schema") ? SCHEMA : OTHER;
+        case SCHEMA, OTHER -> this;
       };
     }
   }
@@ -91,11 +88,7 @@ final class SetupConverter {
       return JSON.nullNode();
     }
     String text = checkedText(value, part);
-    return switch (part) {
-      case SCHEMA -> typedScalar(value);
-      case FLAG -> flag(text);
-      default -> JSON.stringNode(text);
-    };
+    return part == Part.SCHEMA ? typedScalar(value) : JSON.stringNode(text);
   }
 
   private JsonNode convertMapping(YamlValue mapping, Part part, int depth) {
@@ -124,19 +117,11 @@ final class SetupConverter {
     return text;
   }
 
-  private static JsonNode flag(String text) {
-    return switch (text.toLowerCase(Locale.ROOT)) {
-      case "true", "yes", "on" -> JSON.booleanNode(true);
-      case "false", "no", "off" -> JSON.booleanNode(false);
-      default -> JSON.stringNode(text);
-    };
-  }
-
   /** As in YAML 1.2, {@code yes} and {@code no} are strings. */
   private static JsonNode typedScalar(YamlValue scalar) {
     String text = scalar.text();
     if (scalar.hasTag(Tag.BOOL) && text.matches("(?i)true|false")) {
-      return flag(text);
+      return JSON.booleanNode(Boolean.parseBoolean(text));
     } else if (scalar.hasTag(Tag.INT) || scalar.hasTag(Tag.FLOAT)) {
       try {
         return EXACT_JSON.readTree(text);

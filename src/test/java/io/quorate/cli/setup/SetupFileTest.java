@@ -54,13 +54,13 @@ class SetupFileTest {
   }
 
   @Test
-  void scalarIsTypedOnlyInASchemaOrAsAFlag() throws IOException {
+  void scalarIsTypedOnlyInASchema() throws IOException {
     assertThat(content(FILE))
         .isEqualTo(
             json(
                 """
-                {'/a': {'inherit': false, 'grants': {'x509:CN=ci': ['all'], 'group:web': 'read'},
-                        'rules': [{'match': '007', 'secret': true},
+                {'/a': {'inherit': 'false', 'grants': {'x509:CN=ci': ['all'], 'group:web': 'read'},
+                        'rules': [{'match': '007', 'secret': 'true'},
                                   {'schema': {'required': ['no', '2024-01-01'], 'maximum': 1e25, 'const': null}}]},
                  '/b': {'rules': {'team': 'no'}},
                  '/c': null}
@@ -75,7 +75,6 @@ class SetupFileTest {
     for (String variant :
         List.of(
             "\ufeff" + FILE.replace("\n", "\r\n"),
-            FILE.replace("false", "No").replace("true", "on"),
             FILE.replace("007", "!!str 007").replace("[all]", "&all [all] # “all”"),
             "---\n" + FILE + "---\n")) {
       assertThat(content(variant)).as(variant).isEqualTo(expected);

@@ -1,9 +1,9 @@
 package io.quorate.protocol.http.setup;
 
-import io.quorate.config.BooleanText;
 import io.quorate.protocol.http.exchange.Problem;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -65,7 +65,11 @@ record Field(String name, JsonNode json, String pointer, @Nullable Integer index
   }
 
   boolean flag() {
-    return BooleanText.parse(text()).orElseThrow(() -> error("expected true or false"));
+    return switch (text().toLowerCase(Locale.ROOT)) {
+      case "true", "yes", "on" -> true;
+      case "false", "no", "off" -> false;
+      default -> throw error("expected true or false");
+    };
   }
 
   long number(long min, long max) {

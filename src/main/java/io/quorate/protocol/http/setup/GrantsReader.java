@@ -19,10 +19,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ArrayNode;
 
-/**
- * Parses the {@code grants} of one setup. An identity may contain a password, so an error has its
- * index and not its name. Not thread-safe.
- */
+/** Parses the {@code grants} of one setup. Not thread-safe. */
 final class GrantsReader {
   private static final String EXAMPLE = "grants such as \"x509:CN=shop: [read, write]\"";
 
@@ -43,22 +40,18 @@ final class GrantsReader {
   Map<String, Integer> read(Field section) {
     var grants = new HashMap<String, Integer>();
     for (Field grant : section.fields(EXAMPLE + ", or {} for none")) {
-      int index = grants.size();
-      try {
-        if (grants.put(grantee(grant.name()), permissions(grant)) != null) {
-          throw Problem.badArguments("duplicate key: another spelling of this identity is above");
-        }
-      } catch (Problem problem) {
-        throw problem.with("pointer", section.pointer()).with("index", index);
+      if (grants.put(grantee(grant), permissions(grant)) != null) {
+        throw grant.error("duplicate key: another spelling of this identity is above");
       }
     }
     return grants;
   }
 
   /** A spelling that a policy already has is not normalized, as in {@code PUT /policies}. */
-  private String grantee(String text) {
+  private String grantee(Field grant) {
+    String text = grant.name();
     if (text.indexOf(':') < 1) {
-      throw Problem.badArguments("expected an identity as scheme:id, in " + EXAMPLE);
+      throw grant.error("expected an identity as scheme:id, in " + EXAMPLE);
     }
     Acl.Entry written = Grants.entry(text, 0);
     String scheme = written.scheme().toLowerCase(Locale.ROOT);
@@ -67,21 +60,20 @@ final class GrantsReader {
     if (isStored(who)) {
       return who;
     } else if (scheme.equals("auth")) {
-      throw Problem.badArguments("auth would depend on who applies the file; name the identity");
+      throw grant.error("auth would depend on who applies the file; name the identity");
     } else if (PLACEHOLDER.matcher(who).find()) {
-      throw Problem.badArguments(
+      throw grant.error(
           "an identity is no pattern or template, and has no empty name; name each identity, or use world:anyone");
     } else if (scheme.equals("digest") && !HashedPassword.isWellFormed(id)) {
-      throw Problem.badArguments(
+      throw grant.error(
           "expected digest:USER:HASH; compute the hash with: " + HashedPassword.HASH_COMMAND);
     } else if (scheme.equals("x509") && !SubjectName.canMatch(id)) {
       return SubjectName.normalize(id)
           .filter(subject -> !SubjectName.hasAmbiguousOrder(id))
           .map("x509:"::concat)
-          .orElseThrow(
-              () -> Problem.badArguments("invalid or ambiguous subject; " + SubjectName.REMEDY));
+          .orElseThrow(() -> grant.error("invalid or ambiguous subject; " + SubjectName.REMEDY));
     } else if (!id.equals(id.strip()) || !Grants.entry(who, 0).isWellFormed()) {
-      throw Problem.badArguments(
+      throw grant.error(
           "invalid identity; expected world:anyone, or x509, digest, jwt, group, sasl or ip, a"
               + " colon and an ID");
     }
@@ -102,15 +94,15 @@ final class GrantsReader {
     return storedGrantees.contains(who);
   }
 
-  private static int permissions(Field list) {
+  private static int permissions(Field grant) {
     ArrayNode names = Json.MAPPER.createArrayNode();
-    for (Field name : list.elements()) {
+    for (Field name : grant.elements()) {
       names.add(name.json().isString() ? name.text().toLowerCase(Locale.ROOT) : "");
     }
     try {
       return Json.readPermissions(names);
     } catch (Problem unknown) {
-      throw Problem.badArguments(
+      throw grant.error(
           "expected a list of read, write, create, delete, admin or all, such as [read, write];"
               + " [] withholds an inherited grant");
     }

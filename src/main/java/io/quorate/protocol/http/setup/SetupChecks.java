@@ -5,6 +5,7 @@ import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.handler.RuleAccess;
+import io.quorate.protocol.http.rules.ExistingValueCheck;
 import io.quorate.protocol.http.setup.SetupSchemas.Warning;
 import io.quorate.server.rules.InvalidRuleException;
 import io.quorate.server.rules.ValueValidator;
@@ -17,6 +18,7 @@ import io.quorate.state.SetupScope;
 import io.quorate.state.State;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
+import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
 import java.util.ArrayList;
@@ -26,7 +28,7 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The checks of a setup request that precede its dry run. Each throws a {@link Problem}. */
+/** The checks of a setup request that its command does not make. */
 record SetupChecks(State state, HttpCaller caller) {
   /** Requires the admin permission at the roots of {@code scope}, and at its policies and rules. */
   void requireAdministered(
@@ -107,6 +109,29 @@ record SetupChecks(State state, HttpCaller caller) {
         } catch (InvalidRuleException e) {
           throw Problem.badArguments(String.valueOf(e.getMessage())).with("pointer", pointer);
         }
+      }
+    }
+    return warnings;
+  }
+
+  /** Warns of the values that violate {@code changed}, if the caller may read them already. */
+  List<Warning> checkValues(
+      Setup setup, ApplySetup command, Rules changed, ValueValidator validator) {
+    var warnings = new ArrayList<Warning>();
+    long deadlineNanos = System.nanoTime() + ExistingValueCheck.MAX_DURATION.toNanos();
+    for (Command.OfRules change : command.rules()) {
+      if (System.nanoTime() - deadlineNanos > 0) {
+        warnings.add(new Warning("not all existing values were checked against the rules", null));
+        break;
+      }
+      var found =
+          ExistingValueCheck.run(validator, state, caller.identities(), changed, change.scope());
+      if (found.invalidCount() > 0) {
+        ZPath path = SetupPlanner.pathOf(change);
+        String detail =
+            "existing values that violate the rules of %s: %d, such as %s; they stay"
+                .formatted(path, found.invalidCount(), found.invalid().getFirst().path());
+        warnings.add(new Warning(detail, setup.pointerTo(path)));
       }
     }
     return warnings;

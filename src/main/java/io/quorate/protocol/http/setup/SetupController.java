@@ -124,8 +124,9 @@ class SetupController implements SetupApi {
     if (hasWrites) {
       requireUnchanged(ConditionalHeaders.writePrecondition(request, target), etag, state);
     }
-    if (!deletes && planner.countDropped(plan) > 0) {
-      Problem dropping = SetupPlanner.droppingProblem(planner.countDropped(plan));
+    long dropped = deletes ? 0 : planner.countDropped(plan);
+    if (dropped > 0) {
+      Problem dropping = SetupPlanner.droppingProblem(dropped);
       if (!isDryRun) {
         throw dropping;
       }
@@ -133,7 +134,7 @@ class SetupController implements SetupApi {
     }
     long zxid = state.zxid();
     if (isDryRun) {
-      warnings.addAll(DataWarnings.of(setup, state, plan, caller.identities(), validator));
+      warnings.addAll(checks.checkValues(setup, command, plan.after().rules(), validator));
     } else if (hasWrites) {
       Submitted submitted = submit(options, planner, plan);
       if (submitted.result().duplicate()) { // a concurrent attempt was first
@@ -145,7 +146,7 @@ class SetupController implements SetupApi {
 
     var report = new SetupReport(setup, state, plan.after(), caller.identities());
     Map<Command, Problem> omitted = planner.omittedIn(plan);
-    warnings.addAll(report.skippedFolders(omitted));
+    warnings.addAll(report.skippedFolders(plan));
     if (!deletes) {
       warnings.addAll(report.unlisted());
     }

@@ -96,14 +96,16 @@ final class SetupPlanner {
     return preview;
   }
 
-  /** Returns the error of each omitted change. */
+  /** Returns the error of each omitted change, except for the skipped folders. */
   Map<Command, Problem> omittedIn(SetupPreview plan) {
     var problems = new LinkedHashMap<Command, Problem>();
-    plan.omissions()
-        .forEach(
-            (change, rejection) ->
-                problems.put(
-                    change, withheld.getOrDefault(change, problemOf(plan.command(), rejection))));
+    for (Map.Entry<Command, Rejected> omission : plan.omissions().entrySet()) {
+      Command change = omission.getKey();
+      if (!ApplySetup.isSkippedFolder(change, omission.getValue())) {
+        problems.put(
+            change, withheld.getOrDefault(change, problemOf(plan.command(), omission.getValue())));
+      }
+    }
     return problems;
   }
 

@@ -10,7 +10,6 @@ import io.quorate.protocol.http.setup.SetupSchemas.Warning;
 import io.quorate.state.Command;
 import io.quorate.state.Command.ApplySetup;
 import io.quorate.state.Command.SetQueue;
-import io.quorate.state.ErrorCode;
 import io.quorate.state.Policies.Policy;
 import io.quorate.state.SetupScope;
 import io.quorate.state.State;
@@ -30,6 +29,9 @@ import java.util.stream.Stream;
 
 /** Describes the changes of a setup for its reviewer, and the access that they leave in place. */
 record SetupReport(Setup setup, State before, State after, List<Identity> caller) {
+  /** The limit on the paths in a warning, and on the warnings of one kind. */
+  private static final int MAX_LISTED = 50;
+
   /** Includes the policies that have only lost permissions, because their change is omitted. */
   List<Change> changes(ApplySetup command, Set<Command> omitted) {
     return command.changes().stream()
@@ -47,44 +49,33 @@ record SetupReport(Setup setup, State before, State after, List<Identity> caller
 
   /** The changes that only depend on another come last. */
   List<Omission> omissions(Map<Command, Problem> omitted) {
-    var omissions = new ArrayList<Omission>();
-    omitted.forEach(
-        (change, problem) -> {
-          ZPath path = SetupPlanner.pathOf(change);
-          if (!isFolderOverQuota(change, problem)) {
-            omissions.add(
-                new Omission(
-                    sectionOf(change),
-                    path.toString(),
-                    problem.code(),
-                    String.valueOf(problem.getMessage()),
-                    setup.pointerTo(path)));
-          }
-        });
     String dependent = ApplySetup.OMITTED_WITH_OTHERS.detail();
-    omissions.sort(Comparator.comparing(omission -> omission.detail().equals(dependent)));
-    return omissions;
+    return omitted.entrySet().stream()
+        .map(entry -> omission(entry.getKey(), entry.getValue()))
+        .sorted(Comparator.comparing(omission -> omission.detail().equals(dependent)))
+        .toList();
+  }
+
+  private Omission omission(Command change, Problem problem) {
+    ZPath path = SetupPlanner.pathOf(change);
+    String detail = String.valueOf(problem.getMessage());
+    return new Omission(
+        sectionOf(change), path.toString(), problem.code(), detail, setup.pointerTo(path));
   }
 
   /** A missing path that exceeds a quota is only a warning. */
-  List<Warning> skippedFolders(Map<Command, Problem> omitted) {
+  List<Warning> skippedFolders(SetupPreview plan) {
     var warnings = new ArrayList<Warning>();
-    omitted.forEach(
-        (change, problem) -> {
-          ZPath path = SetupPlanner.pathOf(change);
-          if (isFolderOverQuota(change, problem) && warnings.size() < DataWarnings.MAX_LISTED) {
-            warnings.add(
-                new Warning(
-                    problem.getMessage() + "; apply does not create " + path,
-                    setup.pointerTo(path)));
-          }
-        });
+    plan.omissions()
+        .forEach(
+            (change, rejection) -> {
+              if (ApplySetup.isSkippedFolder(change, rejection) && warnings.size() < MAX_LISTED) {
+                ZPath path = SetupPlanner.pathOf(change);
+                String detail = rejection.detail() + "; apply does not create " + path;
+                warnings.add(new Warning(detail, setup.pointerTo(path)));
+              }
+            });
     return warnings;
-  }
-
-  private static boolean isFolderOverQuota(Command change, Problem problem) {
-    return change instanceof Command.Create
-        && problem.code().equals(ErrorCode.QUOTAEXCEEDED.name());
   }
 
   private static String sectionOf(Command change) {
@@ -231,7 +222,7 @@ record SetupReport(Setup setup, State before, State after, List<Identity> caller
 
   private static Optional<Warning> listing(String text, Stream<ZPath> paths) {
     List<String> all = paths.map(ZPath::toString).toList();
-    int listed = Math.min(all.size(), DataWarnings.MAX_LISTED);
+    int listed = Math.min(all.size(), MAX_LISTED);
     String more = listed < all.size() ? " and " + (all.size() - listed) + " more" : "";
     return all.isEmpty()
         ? Optional.empty()

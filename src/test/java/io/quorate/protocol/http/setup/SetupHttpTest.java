@@ -539,9 +539,7 @@ class SetupHttpTest {
 
   @Test
   void planWarnsOfDataThatTheSetupDoesNotSuit() {
-    apply(
-        "/warn/hidden:\n/warn/orders: {queue: {maxAttempts: 1, dead: /warn/failed}}\n/warn/conf:");
-    restrict("/warn/hidden", "b");
+    apply("/warn/conf:");
     operator.put("/znodes/warn/conf/a", "{");
 
     JsonNode plan =
@@ -556,9 +554,7 @@ class SetupHttpTest {
 
     assertThat(warnings(plan))
         .contains(
-            "/warn/hidden overrides a grant: group:a is denied read",
             "violate the rules of /warn/conf: 1, such as /warn/conf/a",
-            "/warn/conf exceeds its quota",
             "does not create /warn/conf/b",
             "no effect: ");
     assertThat(plan.path("omitted")).isEmpty();
