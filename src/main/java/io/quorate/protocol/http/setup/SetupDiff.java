@@ -86,13 +86,13 @@ final class SetupDiff {
   }
 
   private static List<Command.OfRules> ruleChanges(State state, Setup setup, boolean deletes) {
-    var wanted = new TreeMap<ZPath, List<Rule>>(ZPath.DEPTH_FIRST);
+    var desired = new TreeMap<ZPath, List<Rule>>(ZPath.DEPTH_FIRST);
     if (deletes) {
-      setup.scope().rulesIn(state).keySet().forEach(path -> wanted.put(path, List.of()));
+      setup.scope().rulesIn(state).keySet().forEach(path -> desired.put(path, List.of()));
     }
-    wanted.putAll(setup.rules());
+    desired.putAll(setup.rules());
     var changes = new ArrayList<Command.OfRules>();
-    wanted.forEach(
+    desired.forEach(
         (path, rules) -> {
           var scope = new RuleScope.Subtree(path);
           List<Rule> stored = rulesAt(state, scope);
