@@ -18,9 +18,12 @@ public final class Seeds {
    * rounds or seconds.
    */
   public static int scaled(int count) {
-    return Boolean.getBoolean("quorate.campaigns")
-        ? count
-        : (count + REGULAR_BUILD_DIVISOR - 1) / REGULAR_BUILD_DIVISOR;
+    return scaled(count, (count + REGULAR_BUILD_DIVISOR - 1) / REGULAR_BUILD_DIVISOR);
+  }
+
+  /** For a test that needs more than 1/10 of its rounds or seconds to reach all its cases. */
+  public static int scaled(int count, int regularCount) {
+    return Boolean.getBoolean("quorate.campaigns") ? count : regularCount;
   }
 
   /** Runs {@code test} with each seed. A failure reports its seed. */

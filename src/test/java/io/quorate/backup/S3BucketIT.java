@@ -40,7 +40,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests archiving to an S3-compatible object store that runs as a separate process. */
 @Tag("campaign")
-@Tag("scheduled")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class S3BucketIT {
   private static final long MAX_PENDING_BYTES = 64 << 20;

@@ -2,6 +2,7 @@ package io.quorate.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.Seeds;
 import io.quorate.cluster.LocalCluster;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
@@ -30,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
  * or more also needs {@code -Djunit.jupiter.execution.timeout.mode=disabled}.
  */
 @Tag("campaign")
-@Tag("scheduled")
 @Requires(Prerequisite.UNIX_TOOLS)
 class HoldersCampaignIT {
   private static final Duration KILL_PERIOD = Duration.ofSeconds(20);
@@ -56,8 +56,8 @@ class HoldersCampaignIT {
 
   @Test
   void staleHolderNeverReportsHoldingTheLock(@TempDir Path directory) throws Exception {
-    int seconds = Integer.getInteger("quorate.campaign.seconds", 60);
-    int clientsPerLanguage = Integer.getInteger("quorate.campaign.clients", 3);
+    int seconds = Integer.getInteger("quorate.campaign.seconds", Seeds.scaled(60, 30));
+    int clientsPerLanguage = Integer.getInteger("quorate.campaign.clients", Seeds.scaled(3, 2));
     String language = System.getProperty("quorate.campaign.language", "");
     long seed = Long.getLong("quorate.seed", System.nanoTime());
     System.out.println("HoldersCampaignIT, -Dquorate.seed=" + seed);

@@ -28,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
  * time.
  */
 @Tag("campaign")
-@Tag("scheduled")
 class ArchiveIT {
   private static final Pattern ARCHIVE_LAG =
       Pattern.compile("(?m)^quorate_archive_behind_seconds\\S* (\\S+)$");

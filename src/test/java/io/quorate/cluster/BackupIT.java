@@ -26,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
  * backup. Then recovers from a single surviving disk without a backup.
  */
 @Tag("campaign")
-@Tag("scheduled")
 class BackupIT {
   private static final int MEMBERS = 3;
 

@@ -22,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs a member on a small tmpfs that is filled and then freed. Mounting it requires root. */
 @Tag("campaign")
-@Tag("scheduled")
 @Requires(Prerequisite.MOUNT)
 class DiskFullIT {
   /** Deleting the ballast frees enough space for a checkpoint of all written data. */

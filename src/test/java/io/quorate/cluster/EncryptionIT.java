@@ -37,7 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Searches all files of a packaged member for marked paths, keys and values. */
 @Tag("campaign")
-@Tag("scheduled")
 class EncryptionIT {
   private static final String MARKER = "top-secret";
   private static final List<String> PROTOCOLS = List.of("http", "zookeeper", "etcd");

@@ -29,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
  * paused clock.
  */
 @Tag("campaign")
-@Tag("scheduled")
 class EphemeralIT {
   private static final Duration TICK = Duration.ofSeconds(1);
   private static final Duration TIMEOUT = Duration.ofSeconds(4);

@@ -3,6 +3,7 @@ package io.quorate.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.Seeds;
 import io.quorate.testing.MemberProcess;
 import java.io.IOException;
 import java.net.Socket;
@@ -28,11 +29,10 @@ import org.junit.jupiter.api.io.TempDir;
  * early.
  */
 @Tag("campaign")
-@Tag("scheduled")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class EtcdRestartIT {
   private static final int SIZE = 3;
-  private static final int RESTARTS = Integer.getInteger("quorate.restarts", 3);
+  private static final int RESTARTS = Integer.getInteger("quorate.restarts", Seeds.scaled(3));
 
   private final int[] httpPorts = MemberProcess.freePorts(SIZE);
   private final int[] peerPorts = MemberProcess.freePorts(SIZE);

@@ -20,18 +20,21 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * A short run of {@code tools/fault-campaign}. Options: {@code -Dquorate.campaign.seconds}, {@code
  * -Dquorate.campaign.members}, {@code -Dquorate.campaign.access} ({@code open} or {@code closed};
- * by default both) and {@code -Dquorate.seed}. An even seed puts the members in distant zones,
- * unless {@code -Dquorate.campaign.apart} overrides it.
+ * by default {@code closed}, and both with {@code quorate.campaigns}) and {@code -Dquorate.seed}.
+ * An even seed puts the members in distant zones, unless {@code -Dquorate.campaign.apart} overrides
+ * it.
  */
 @Tag("campaign")
-@Tag("scheduled")
 @Requires({Prerequisite.NETWORK_NAMESPACES, Prerequisite.MOUNT, Prerequisite.C_COMPILER})
 class FaultCampaignIT {
   static List<Access> accessModes() {
     String only = System.getProperty("quorate.campaign.access");
-    return only == null
+    if (only != null) {
+      return List.of(Access.valueOf(only.toUpperCase(Locale.ROOT)));
+    }
+    return Boolean.getBoolean("quorate.campaigns")
         ? List.of(Access.values())
-        : List.of(Access.valueOf(only.toUpperCase(Locale.ROOT)));
+        : List.of(Access.CLOSED);
   }
 
   @ParameterizedTest

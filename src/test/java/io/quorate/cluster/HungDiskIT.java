@@ -27,7 +27,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Hangs the disk of 1 of 3 members, which has clients of each protocol. */
 @Tag("campaign")
-@Tag("scheduled")
 @Requires({Prerequisite.LINUX, Prerequisite.C_COMPILER})
 class HungDiskIT {
   private static final HttpClient HTTP =

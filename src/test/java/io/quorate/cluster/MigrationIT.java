@@ -43,7 +43,6 @@ import org.junit.jupiter.api.io.TempDir;
  * clients write.
  */
 @Tag("campaign")
-@Tag("scheduled")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Requires(Prerequisite.UNIX_TOOLS)
 class MigrationIT {

@@ -30,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
  * outcomes are correct. The time limits need a machine that is not overloaded.
  */
 @Tag("campaign")
-@Tag("scheduled")
 class NoQuorumIT {
   /** The request timeout plus a margin for a busy machine. */
   private static final long MAX_RESPONSE_MS = 8_000;

@@ -3,6 +3,7 @@ package io.quorate.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.Seeds;
 import io.quorate.testing.MemberProcess;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -30,11 +31,10 @@ import org.junit.jupiter.api.io.TempDir;
  * history.
  */
 @Tag("campaign")
-@Tag("scheduled")
 class WatchCrashIT {
   private static final int WATCHERS = 6;
   private static final int WRITERS = 4;
-  private static final int KILLS = 3;
+  private static final int KILLS = Seeds.scaled(3, 2);
 
   private final HttpClient client =
       HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(2)).build();

@@ -18,7 +18,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * serve writes and reads again. {@code -Dquorate.seed=N} varies the timing.
  */
 @Tag("campaign")
-@Tag("scheduled")
 class MembershipCrashPointsTest {
   private static final long SEED = Long.getLong("quorate.seed", 1);
 
