@@ -19,6 +19,7 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
+import org.junit.jupiter.api.extension.ExtensionContext.StoreScope;
 import org.springframework.util.FileSystemUtils;
 
 /**
@@ -43,14 +44,13 @@ abstract class ConsoleTestBase {
 
   /**
    * Starts the browser and the member before the first test class that needs them, and stops them
-   * after the last.
+   * after the last. The root context's store would not do: Maven gives each class its own.
    */
   static final class SharedFixtureExtension implements BeforeAllCallback {
     @Override
     public void beforeAll(ExtensionContext context) {
       context
-          .getRoot()
-          .getStore(Namespace.create(ConsoleTestBase.class))
+          .getStore(StoreScope.LAUNCHER_SESSION, Namespace.create(ConsoleTestBase.class))
           .computeIfAbsent(Fixture.class, key -> Fixture.start());
     }
   }

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
+import org.junit.jupiter.api.extension.ExtensionContext.StoreScope;
 import org.springframework.util.FileSystemUtils;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -31,8 +32,7 @@ record SecureConsole(Path dir, SecureCluster cluster, Chromium browser) implemen
       Prerequisite.NSS_TOOLS.assume();
       SecureConsole console =
           context
-              .getRoot()
-              .getStore(Namespace.create(SecureConsole.class))
+              .getStore(StoreScope.LAUNCHER_SESSION, Namespace.create(SecureConsole.class))
               .computeIfAbsent(SecureConsole.class, key -> start(), SecureConsole.class);
       ConsoleTestBase.useSecureCluster(console);
       ConsoleTestBase.createSharedZnodes();
