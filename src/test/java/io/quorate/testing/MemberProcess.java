@@ -234,11 +234,12 @@ public final class MemberProcess implements AutoCloseable {
   }
 
   /**
-   * Limits the JIT to C1, which halves the CPU time of a start. These tests do not measure speed.
+   * Limits the JIT to C1, which halves the CPU time of a start, and keeps it from most code that
+   * only a start runs. These tests do not measure speed.
    */
   private static List<String> jvmOptions(List<String> options) {
     return Stream.concat(
-            Stream.of("-Xmx512m", "-XX:TieredStopAtLevel=1"),
+            Stream.of("-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=4"),
             options.stream().filter(MemberProcess::isJvmOption))
         .toList();
   }
