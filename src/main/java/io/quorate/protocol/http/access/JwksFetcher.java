@@ -27,6 +27,7 @@ import org.springframework.web.util.UriComponentsBuilder;
  * timeouts limit how long an unresponsive provider can block a request. Thread-safe.
  */
 final class JwksFetcher implements JWKSetSource<SecurityContext> {
+  private static final int MAX_DOCUMENT_BYTES = 1 << 20;
   private static final int TIMEOUT_MS = 5_000;
 
   /** Verifying the first token can take 2 requests. */
@@ -53,7 +54,7 @@ final class JwksFetcher implements JWKSetSource<SecurityContext> {
   }
 
   static JwksFetcher overHttp(JwtSettings settings, Clock clock) {
-    var http = new DefaultResourceRetriever(TIMEOUT_MS, TIMEOUT_MS);
+    var http = new DefaultResourceRetriever(TIMEOUT_MS, TIMEOUT_MS, MAX_DOCUMENT_BYTES);
     http.setHeaders(Map.of("Accept", List.of("application/json, application/jwk-set+json")));
     return new JwksFetcher(settings, http, clock);
   }
@@ -84,10 +85,10 @@ final class JwksFetcher implements JWKSetSource<SecurityContext> {
           "the provider's issuer is %s, but issuer-uri is %s"
               .formatted(metadata.get("issuer"), issuer));
     }
-    if (metadata.get("jwks_uri") instanceof String uri) {
+    if (metadata.get("jwks_uri") instanceof String uri && uri.matches("(?i)https?://.*")) {
       return uri;
     }
-    throw new IOException("the provider's metadata has no jwks_uri");
+    throw new IOException("the provider's metadata has no jwks_uri with http or https");
   }
 
   /** Tries the location of OpenID Connect Discovery §4, then those of RFC 8414 §5 and §3. */

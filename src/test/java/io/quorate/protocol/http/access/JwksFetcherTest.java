@@ -98,6 +98,17 @@ class JwksFetcherTest {
   }
 
   @Test
+  void providerCannotNameALocalFile() {
+    documents.put(
+        PROVIDER + "/.well-known/openid-configuration",
+        metadata(PROVIDER).replace(KEYS, "file:/keys"));
+
+    assertThatThrownBy(() -> keysOf(fetcher("issuer-uri", PROVIDER, provider)))
+        .hasMessageContaining("no jwks_uri with http or https");
+    assertThat(requests).hasSize(1);
+  }
+
+  @Test
   void failureReportsItsCause() {
     assertThatThrownBy(() -> keysOf(fetcher("issuer-uri", PROVIDER, provider)))
         .isInstanceOf(KeySourceException.class)
