@@ -6,6 +6,7 @@ import io.quorate.consensus.microraft.frame.PeerFrame;
 import io.quorate.consensus.microraft.frame.PeerFrameCodec;
 import io.quorate.consensus.transport.ReusableArray;
 import io.quorate.consensus.transport.Transport;
+import io.quorate.security.logging.RejectionLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -13,8 +14,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Encodes, sends and receives the frames exchanged with other members. Each frame header names the
@@ -25,13 +24,13 @@ import org.slf4j.LoggerFactory;
  * Raft thread.
  */
 public final class PeerLink {
-  private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
   private static final long UNSPECIFIED = 0;
   private static final ThreadLocal<ReusableArray> FRAME_ARRAY =
       ThreadLocal.withInitial(ReusableArray::new);
 
   private final Transport transport;
   private final RaftExecutor thread;
+  private final RejectionLog rejections = new RejectionLog();
   private volatile MemberIdentity identity;
   private volatile boolean stopped;
   private volatile PeerMetrics metrics = PeerMetrics.NONE;
@@ -74,9 +73,9 @@ public final class PeerLink {
     try {
       decoded = PeerFrameCodec.decode(bytes, identity.clusterId());
     } catch (IOException | RuntimeException e) {
-      LOG.warn(
-          "Dropping a peer frame that cannot be decoded; check that no member runs a version"
-              + " before the last release",
+      rejections.log(
+          "Dropping a peer frame that cannot be decoded: error={}. Stop any member that runs a"
+              + " version before the last release",
           e);
       return;
     }
