@@ -100,6 +100,7 @@ cluster --wait 30s
 top
 doctor
 backup quorate.backup
+restore /cli/app --from-backup quorate.backup --dry-run
 delete /written-by-release
 restore /written-by-release --from-backup release.backup --yes
 get /written-by-release
