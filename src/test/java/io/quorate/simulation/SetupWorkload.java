@@ -124,7 +124,7 @@ final class SetupWorkload implements Workload {
     Command command = submission.command();
     if (command instanceof ApplySetup setup) {
       onSetup(setup, outcome);
-    } else if (ROOT.equals(command.path()) && !outcome.isRejection()) {
+    } else if (Objects.equals(command.path(), ROOT) && !outcome.isRejection()) {
       hasValue = command instanceof Command.Multi;
       appliedToQueue = 0;
     }
