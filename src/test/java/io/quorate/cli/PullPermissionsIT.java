@@ -19,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
  * other users can read and write. It runs the jar, whose manifest gives access to ACLs.
  */
 @Tag("campaign")
-@Tag("scheduled")
 @Requires({Prerequisite.ROOT, Prerequisite.POSIX_ACLS})
 class PullPermissionsIT extends CliTestBase {
   /** Keeps the user ID, which may read the jar, but has an ordinary user's limits on writes. */

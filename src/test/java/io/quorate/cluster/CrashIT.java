@@ -131,7 +131,7 @@ class CrashIT {
 
   private void runCrashLoop(Path dir, @Nullable TestKeys keys) throws Exception {
     // Only the second round has checkpoints and a key rotation.
-    int rounds = Integer.getInteger("quorate.crash.rounds", Seeds.scaled(6, keys == null ? 1 : 2));
+    int rounds = Integer.getInteger("quorate.crash.rounds", Seeds.scaled(6, 2));
     long seed = Long.getLong("quorate.seed", System.nanoTime());
     System.out.println("CrashIT rounds " + rounds + ", -Dquorate.seed=" + seed);
     var random = new Random(seed);

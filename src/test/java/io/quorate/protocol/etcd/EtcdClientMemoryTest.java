@@ -134,7 +134,6 @@ class EtcdClientMemoryTest {
 
   @Test
   @Tag("campaign")
-  @Tag("scheduled")
   void stalledWatchIsClosedWhenMemoryIsShort() throws Exception {
     ClientMemory memory = memoryBudget.memory();
     long oneWatchBytes = memory.usedBytes(Kind.WATCHES);

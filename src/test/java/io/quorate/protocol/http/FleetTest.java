@@ -361,7 +361,6 @@ class FleetTest {
 
   @Test
   @Tag("campaign")
-  @Tag("scheduled")
   void stalledStreamsAreClosedBeforeAWaitingOneEnds() throws IOException {
     Connection watch = openWatch("/waiting");
     openWatch("/unread");
