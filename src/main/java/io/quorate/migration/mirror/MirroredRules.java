@@ -8,6 +8,7 @@ import io.quorate.state.State;
 import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.rules.Glob;
+import io.quorate.state.rules.Protections;
 import io.quorate.state.rules.Quota;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
@@ -21,7 +22,6 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -70,10 +70,11 @@ final class MirroredRules {
     wanted.forEach(
         (scope, rules) -> {
           RuleSet current = state.rules().at(scope);
-          List<Rule> both = withSecretsOf(current == null ? List.of() : current.rules(), rules);
+          List<Rule> both =
+              Protections.withSecretsOf(current == null ? List.of() : current.rules(), rules);
           if (both.size() > RuleSet.MAX_RULES) {
             both =
-                Stream.concat(Stream.of(secret(null)), rules.stream())
+                Stream.concat(Stream.of(Protections.secret(null)), rules.stream())
                     .limit(RuleSet.MAX_RULES)
                     .toList();
           }
@@ -117,22 +118,22 @@ final class MirroredRules {
             mirror.path().toString().substring(scope.isRoot() ? 1 : scope.toString().length() + 1);
         for (Rule rule : set.rules().stream().filter(Rule::secret).toList()) {
           if (rule.match() instanceof Glob match) {
-            match.relativeTo(folder).forEach(relative -> secrets.add(secret(relative)));
+            match.relativeTo(folder).forEach(relative -> secrets.add(Protections.secret(relative)));
           } else {
-            secrets.add(secret(null));
+            secrets.add(Protections.secret(null));
           }
         }
       }
     }
     var target = new RuleScope.Subtree(mirror.into());
-    List<Rule> rules = withSecretsOf(secrets, wanted.getOrDefault(target, List.of()));
+    List<Rule> rules = Protections.withSecretsOf(secrets, wanted.getOrDefault(target, List.of()));
     String name = mirror.into().isRoot() ? "" : mirror.into().name();
     boolean masksTarget =
         rules.stream()
             .anyMatch(
                 rule -> rule.secret() && (rule.match() == null || rule.match().matches(name)));
     if (enclosing.isSecret(mirror.path()) && !masksTarget) {
-      rules.add(secret(Glob.literal(name)));
+      rules.add(Protections.secret(Glob.literal(name)));
     }
     if (rules.size() > RuleSet.MAX_RULES) {
       throw new Source.UnusableException(
@@ -142,29 +143,6 @@ final class MirroredRules {
     if (!rules.isEmpty()) {
       wanted.put(target, rules);
     }
-  }
-
-  /**
-   * Returns a new list of {@code rules}, and a rule for each secret that only {@code others} have.
-   */
-  private static List<Rule> withSecretsOf(List<Rule> others, List<Rule> rules) {
-    var all = new ArrayList<>(rules);
-    for (Rule other : others) {
-      boolean isCovered =
-          all.stream()
-              .anyMatch(
-                  rule ->
-                      rule.secret()
-                          && (rule.match() == null || Objects.equals(rule.match(), other.match())));
-      if (other.secret() && !isCovered) {
-        all.add(secret(other.match()));
-      }
-    }
-    return all;
-  }
-
-  private static Rule secret(@Nullable Glob match) {
-    return new Rule(match, null, null, true, 0);
   }
 
   /** Approaches a {@code maxKeptBytes} that would drop too many versions for one command. */
