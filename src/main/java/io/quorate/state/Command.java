@@ -324,7 +324,12 @@ public sealed interface Command {
 
   /** Configures a queue. See {@link ItemQueue.Config}. */
   record SetQueue(ZPath queue, int maxAttempts, @Nullable ZPath deadLetterQueue, int maxItems)
-      implements OfQueue {}
+      implements OfQueue {
+    /** Returns the paths of the queue and of its dead-letter queue, if it has one. */
+    public List<ZPath> paths() {
+      return deadLetterQueue == null ? List.of(queue) : List.of(queue, deadLetterQueue);
+    }
+  }
 
   /**
    * Updates a counter, a znode whose data is a decimal number. Creates the znode if it is absent.
@@ -520,8 +525,9 @@ public sealed interface Command {
   /**
    * Changes policies and rules, and then creates folders and configures queues, in one zxid. The
    * outcome is an {@link Outcome.MultiResult} with one result for each of {@link #changes}, in
-   * which an omitted change has its rejection. The changes of rules at, above and below an omitted
-   * policy or rule are omitted with it, and the policies there only lose permissions.
+   * which an omitted change has its rejection. An omitted policy still loses permissions, and
+   * omitted rules still gain their secret rules. A change that removes a protection is omitted with
+   * one above or below that would add it.
    *
    * @param expectedHash the {@link SetupScope#hashOf hash} from which the changes were computed
    * @param policies without {@link ChangeGrants}, at most one per path
@@ -547,6 +553,14 @@ public sealed interface Command {
     public static final Outcome.Rejected WITHHELD =
         Outcome.Rejected.of(ErrorCode.CONFLICT, null, "a change was omitted; a plan shows why");
 
+    /** The result of a change for which the work budget of the whole command does not suffice. */
+    public static final Outcome.Rejected OVER_BUDGET =
+        Outcome.Rejected.of(
+            ErrorCode.TOOLARGE,
+            null,
+            "the changes together exceed the work budget (about 1 s): apply the file in steps, and"
+                + " split a quota or keepVersions of a large subtree among narrower paths");
+
     public ApplySetup {
       policies = List.copyOf(policies);
       rules = List.copyOf(rules);
@@ -560,6 +574,12 @@ public sealed interface Command {
       return change instanceof Create
           && result instanceof Outcome.Rejected rejection
           && rejection.code() == ErrorCode.QUOTAEXCEEDED;
+    }
+
+    /** Returns this command with only the selected queues, and nothing withheld. */
+    public ApplySetup retainingQueues(Predicate<SetQueue> isRetained) {
+      List<SetQueue> rest = queues.stream().filter(isRetained).toList();
+      return new ApplySetup(scope, expectedHash, mode, policies, rules, folders, rest, List.of());
     }
 
     /** Returns this command with exactly the selected changes withheld. */
@@ -579,7 +599,7 @@ public sealed interface Command {
       return Stream.of(policies, rules, queues, folders).<Command>flatMap(List::stream).toList();
     }
 
-    /** The size of the policies is limited, so a revocation is admitted even with a full heap. */
+    /** Policies and secret rules are limited in size, so a full heap admits a revocation. */
     private boolean needsCapacity() {
       long withheldOthers = withheld.stream().filter(index -> index >= policies.size()).count();
       return mode == SetupMode.STRICT || changes().size() > policies.size() + withheldOthers;

@@ -215,7 +215,10 @@ public final class FormatLevel {
   /** Rules may name a team. */
   public static final int TEAMS = 12;
 
-  /** Adds {@link Command.ApplySetup}. */
+  /**
+   * Adds {@link Command.ApplySetup}. A queue cannot get a dead-letter path that is hidden from the
+   * author.
+   */
   public static final int SETUP = 13;
 
   private FormatLevel() {}

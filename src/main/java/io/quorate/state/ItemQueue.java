@@ -316,6 +316,11 @@ public final class ItemQueue {
     return queue.child(READY);
   }
 
+  /** Item names are generated, so for the patterns of rules, any one stands for all. */
+  public static ZPath anyItem(ZPath queue) {
+    return readyFolder(queue).child(itemName(0, 0));
+  }
+
   public static String itemName(int priority, long zxid) {
     String hex = Long.toHexString(zxid);
     return priority + "-" + "0000000000000000".substring(hex.length()) + hex;

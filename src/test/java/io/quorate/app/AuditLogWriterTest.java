@@ -181,6 +181,28 @@ class AuditLogWriterTest {
             line -> assertThat(line).contains("SetRules", "path:/a,", "secret:true"));
   }
 
+  @Test
+  void partialSetupLogsWhatItWroteAndWhatItOmitted() throws IOException {
+    try (var writer = writer(1 << 20, () -> true);
+        WebServer server = WebServer.start()) {
+      var operator = server.http().as("admin:secret");
+      String grants = "{'/a':{'grants':{'ip:127.0.0.1':'all','group:%s':'read'}%s}}";
+      operator.post("/setup", grants.formatted("old", "").replace('\'', '"'));
+      operator.put("/acl?path=/a", "[{\"scheme\":\"group\",\"id\":\"a\",\"perms\":[\"all\"]}]");
+      server.member.coordinator().setAuditLog(new AuditLog(AuditLevel.REFUSED, writer));
+
+      String setup = grants.formatted("new", ",'rules':{'maxCount':9}");
+      server.http().post("/setup", setup.replace('\'', '"'));
+      await().ignoreExceptions().until(() -> lines().size() == 3);
+    }
+
+    assertThat(lines().stream().map(line -> line.replace("\"", "")))
+        .satisfiesExactly(
+            line -> assertThat(line).contains("SetPolicy", "outcome:OK", "newGrants"),
+            line -> assertThat(line).contains("SetPolicy", "outcome:NOAUTH"),
+            line -> assertThat(line).contains("SetRules", "outcome:NOAUTH"));
+  }
+
   /** The commands are pipelined, and the large schemas exceed the memory limit of the queue. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})

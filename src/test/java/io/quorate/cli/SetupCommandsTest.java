@@ -467,7 +467,8 @@ class SetupCommandsTest {
 
     assertThat(result.status()).isOne();
     assertThat(result.out()).endsWith("applied\n");
-    assertThat(result.err()).contains("group:bob keeps read in the policy of /low/shop");
+    assertThat(result.err())
+        .contains("group:bob keeps read in the policy of /low/shop", "repeating");
   }
 
   private static String team(String root, String name) {

@@ -58,7 +58,8 @@ public record SetupPlan(SetupFile file, JsonNode response) {
             .valueStream()
             .map(JsonNode::asString)
             .collect(Collectors.joining(", "));
-    return "%s keeps %s in the policy of %s, which the file lacks; add that policy, or pass --delete"
+    return ("%s keeps %s in the policy of %s, which the file lacks; add that policy, or pass --delete."
+            + " Once the revocation is applied, repeating the command does not detect this")
         .formatted(text(access, "who"), permissions, text(access, "path"));
   }
 

@@ -183,7 +183,7 @@ public final class AuditLog {
 
   /**
    * Logs an applied change of a policy or of rules at every level except off, because no history
-   * has the old ones. A setup is logged change by change.
+   * has the old ones. A setup is logged change by change, with the omitted ones.
    *
    * @param before the state directly before the command
    * @param after the state directly after it
@@ -196,27 +196,22 @@ public final class AuditLog {
     List<Command> commands = CommandTraversal.leaves(submission.command());
     List<Outcome> outcomes =
         outcome instanceof Outcome.MultiResult setup ? setup.results() : List.of(outcome);
+    List<Identity> who = submission.author().identities();
+    long session = sessionOf(submission);
     for (int i = 0; i < commands.size(); i++) {
       Command command = commands.get(i);
+      String name = CommandNames.of(command);
       String result = resultName(outcomes.get(i));
-      // The policy of an omitted change may still have lost permissions.
+      Change change = changeOf(command, before, after);
+      // An omitted change may still have taken permissions, or added secret rules.
       boolean isWritten =
-          result.equals(OK)
-              || (command instanceof Command.OfPolicy policy
-                  && !Objects.equals(
-                      before.policies().at(policy.path()), after.policies().at(policy.path())));
-      Change change = isWritten ? changeOf(command, before, after) : null;
-      if (change != null || level != AuditLevel.REFUSED || isDenial(result)) {
-        sink.add(
-            new Event(
-                protocol,
-                submission.author().identities(),
-                sessionOf(submission),
-                CommandNames.of(command),
-                path(command),
-                isWritten ? after.zxid() : 0,
-                result,
-                change));
+          result.equals(OK) || !Objects.equals(change, changeOf(command, before, before));
+      boolean isLogged = change != null || level != AuditLevel.REFUSED || isDenial(result);
+      if (isLogged && isWritten) {
+        sink.add(new Event(protocol, who, session, name, path(command), after.zxid(), OK, change));
+      }
+      if (isLogged && !result.equals(OK)) {
+        sink.add(new Event(protocol, who, session, name, path(command), 0, result));
       }
     }
   }

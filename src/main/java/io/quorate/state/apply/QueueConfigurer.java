@@ -145,13 +145,8 @@ final class QueueConfigurer {
 
   private boolean wouldUnmask(ZPath queue, ZPath deadLetterQueue) {
     return context.level() >= FormatLevel.PRIVATE_QUEUES
-        && masksItems(queue)
-        && !masksItems(deadLetterQueue);
-  }
-
-  /** Item names are generated, so any one stands for all. */
-  private boolean masksItems(ZPath queue) {
-    return context.rules().isSecret(ItemQueue.readyFolder(queue).child(ItemQueue.itemName(0, 0)));
+        && context.rules().isSecret(ItemQueue.anyItem(queue))
+        && !context.rules().isSecret(ItemQueue.anyItem(deadLetterQueue));
   }
 
   /**

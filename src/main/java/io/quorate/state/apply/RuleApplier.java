@@ -11,15 +11,13 @@ import io.quorate.state.SetupScope;
 import io.quorate.state.State;
 import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.rules.Quota;
-import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.RuleSet;
 import io.quorate.state.rules.Rules;
 import io.quorate.state.rules.Usage;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
-import java.util.Collections;
-import java.util.LinkedHashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -66,53 +64,58 @@ final class RuleApplier {
     return rejection == null ? store(set.scope(), changed, keeper) : rejection;
   }
 
-  /** Returns the rules of the draft after {@code changes}. */
-  Rules rulesAfter(List<Command.OfRules> changes) {
-    var byScope = new LinkedHashMap<RuleScope, List<Rule>>();
-    for (Command.OfRules change : changes) {
-      byScope.put(change.scope(), change instanceof Command.SetRules set ? set.rules() : List.of());
+  /** Does the scans of one change of a setup. A rejection leaves the draft unchanged. */
+  @Nullable Rejected scan(Command.SetRules set, Rules changed) {
+    var keeper = new VersionKeeper(draft, changed);
+    Rejected rejection = prepare(set, changed, keeper);
+    if (rejection == null) {
+      draft.kept = keeper.result();
     }
-    return draft.rules.withAll(byScope);
+    return rejection;
   }
 
   /**
-   * Adapts the kept versions to a setup's changes within one subtree. It takes them together, so
-   * that no version is dropped which the resulting rules keep.
+   * Adapts the kept versions to a setup's changes. It takes them together, so that no version is
+   * dropped which the resulting rules keep.
    *
    * @param changes in depth-first order
-   * @param changed the rules after them
-   * @return the first rejected change, if any. Then the draft is unchanged
+   * @param scanned the rules that {@link #scan} was given
+   * @param changed the resulting rules
+   * @return the rejected changes. If there are any, the draft is unchanged
    */
-  Map<Command, Rejected> prepareAll(List<Command.OfRules> changes, Rules changed) {
+  Map<Command, Rejected> adaptVersions(
+      List<Command.OfRules> changes, Rules scanned, Rules changed) {
     var keeper = new VersionKeeper(draft, changed);
-    for (Command.OfRules change : changes) {
-      Rejected rejection = authorize(change.scope());
-      if (rejection == null && change instanceof Command.SetRules set) {
-        rejection = prepare(set, changed, keeper);
-      }
-      if (rejection != null) {
-        return Collections.singletonMap(change, rejection);
-      }
-    }
     List<ZPath> keeping =
         changes.stream()
-            .filter(change -> keepsVersions(draft.rules.at(change.scope())))
+            .filter(
+                change ->
+                    keepsVersions(draft.rules.at(change.scope()))
+                        || keepsVersions(scanned.at(change.scope()))
+                            != keepsVersions(changed.at(change.scope())))
             .map(change -> Objects.requireNonNull(change.path()))
             .toList();
     new SetupScope(keeping).roots().forEach(root -> keeper.trim(new RuleScope.Subtree(root)));
+    var rejections = new IdentityHashMap<Command, Rejected>();
     for (Command.OfRules change : changes.reversed()) {
       updateCoverage(change.scope(), changed, keeper);
       RuleSet set = changed.at(change.scope());
-      Rejected rejection = maxKeptBytes(set) == Quota.UNLIMITED ? null : context.checkBudget();
+      if (maxKeptBytes(set) >= maxKeptBytes(draft.rules.at(change.scope()))
+          || keeper.keptBytes(change.scope()) <= maxKeptBytes(set)) {
+        continue;
+      }
+      Rejected rejection = context.checkBudget();
       if (rejection == null) {
         rejection = enforceKeptLimit(set, keeper);
       }
       if (rejection != null) {
-        return Collections.singletonMap(change, rejection);
+        rejections.put(change, rejection);
       }
     }
-    draft.kept = keeper.result();
-    return Collections.emptyMap();
+    if (rejections.isEmpty()) {
+      draft.kept = keeper.result();
+    }
+    return rejections;
   }
 
   @Nullable Rejected checkLimits(Rules changed, @Nullable ZPath path) {
@@ -171,7 +174,7 @@ final class RuleApplier {
     return null;
   }
 
-  private static long maxKeptBytes(@Nullable RuleSet set) {
+  static long maxKeptBytes(@Nullable RuleSet set) {
     return set == null ? Quota.UNLIMITED : set.maxKeptBytes();
   }
 
@@ -204,7 +207,7 @@ final class RuleApplier {
     return store(remove.scope(), changed, new VersionKeeper(draft, changed));
   }
 
-  private @Nullable Rejected authorize(RuleScope scope) {
+  @Nullable Rejected authorize(RuleScope scope) {
     State state = draft.state();
     List<Identity> identities = context.author().identities();
     if (RulePermissions.mayAdminister(state, identities, scope)) {

@@ -2,13 +2,13 @@ package io.quorate.state.apply;
 
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
+import io.quorate.state.ItemQueue;
 import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.Policies;
 import io.quorate.state.SetupScope;
 import io.quorate.state.State;
-import io.quorate.state.kept.KeptVersions;
-import io.quorate.state.rules.Rules;
+import io.quorate.state.history.Change;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
@@ -20,15 +20,14 @@ import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Applies one {@link Command.ApplySetup} through the appliers of policies, rules and queues. The
- * old policies authorize its policies and rules, and the new ones its folders and queues. It alone
- * decides what is omitted together with a rejected or withheld change. Not thread-safe.
+ * old policies authorize its policies and rules, and the new ones its folders and queues. Not
+ * thread-safe.
  */
 final class SetupApplier {
   /** The {@link WorkBudget} cost of a part that can be rolled back alone. */
@@ -36,6 +35,9 @@ final class SetupApplier {
 
   /** The schemes whose identities several clients may have, the narrower first. */
   private static final List<String> SHARED_SCHEMES = List.of("ip", "group");
+
+  /** Rolls back a part that has only verified a queue, so that its znodes get no new version. */
+  private static final Rejected UNCHANGED = Rejected.of(ErrorCode.CONFLICT, null, "unchanged");
 
   private final CommandContext context;
   private final StateDraft draft;
@@ -83,19 +85,16 @@ final class SetupApplier {
 
   private Outcome applyChanges(State before) {
     Policies target = before.policies().withAll(setup.policies());
-    List<Command.OfPolicy> granting =
-        setup.policies().stream().filter(change -> grants(change.path(), target)).toList();
-    for (Command.OfPolicy change : granting) {
-      if (!before.isAllowedAt(Acl.ADMIN, context.author().identities(), change.path())) {
+    for (Command.OfPolicy change : setup.policies()) {
+      if (grants(change.path(), target)
+          && !before.isAllowedAt(Acl.ADMIN, context.author().identities(), change.path())) {
         omitted.put(change, Rejections.noAuth(change.path(), "administer"));
       }
     }
-    if (applyRules(omittedPaths(granting)) instanceof Rejected rejection) {
+    var rules = new SetupRuleApplier(context, draft, setup.rules(), omitted);
+    if (rules.apply() instanceof Rejected rejection) {
       return rejection;
     }
-    SetupScope withoutRules = omittedPaths(setup.rules());
-    omitWithOthers(
-        granting.stream().filter(change -> withoutRules.overlaps(change.path())).toList());
     if (applyPolicies(target) instanceof Rejected rejection) {
       return rejection;
     }
@@ -107,59 +106,6 @@ final class SetupApplier {
   /** Whether any identity gains a permission at {@code path}. */
   private boolean grants(ZPath path, Policies target) {
     return !target.grantsAt(path).isWithin(draft.policies.grantsAt(path));
-  }
-
-  private SetupScope omittedPaths(List<? extends Command> changes) {
-    return new SetupScope(
-        changes.stream().filter(omitted::containsKey).map(SetupApplier::pathOf).toList());
-  }
-
-  private static ZPath pathOf(Command change) {
-    return Objects.requireNonNull(change.path());
-  }
-
-  private void omitWithOthers(List<? extends Command> changes) {
-    changes.forEach(change -> omitted.putIfAbsent(change, Command.ApplySetup.OMITTED_WITH_OTHERS));
-  }
-
-  /** A rule may move up or down, so those within the subtree of another change with it. */
-  private @Nullable Rejected applyRules(SetupScope omittedPolicies) {
-    var rules = new RuleApplier(context, draft);
-    Rules target = rules.rulesAfter(setup.rules());
-    if (rules.checkLimits(target, null) instanceof Rejected rejection) {
-      return rejection;
-    }
-    KeptVersions keptBefore = draft.kept;
-    var prepared = new ArrayList<Command.OfRules>();
-    for (List<Command.OfRules> subtree : rulesBySubtree()) {
-      if (!omittedPolicies.overlaps(pathOf(subtree.getFirst())) && !isAnyOmitted(subtree)) {
-        omitted.putAll(rules.prepareAll(subtree, target));
-        if (!isAnyOmitted(subtree)) {
-          prepared.addAll(subtree);
-          continue;
-        }
-      }
-      omitWithOthers(subtree);
-    }
-    Rules changed = prepared.size() == setup.rules().size() ? target : rules.rulesAfter(prepared);
-    if (rules.checkLimits(changed, null) != null) { // an omitted removal was to free capacity
-      draft.kept = keptBefore;
-      omitWithOthers(prepared);
-    } else if (!prepared.isEmpty()) {
-      rules.commit(prepared.stream().map(Command.OfRules::scope).toList(), changed);
-    }
-    return null;
-  }
-
-  private List<List<Command.OfRules>> rulesBySubtree() {
-    var subtrees = new ArrayList<List<Command.OfRules>>();
-    for (Command.OfRules change : setup.rules()) {
-      if (subtrees.isEmpty() || !pathOf(change).isWithin(pathOf(subtrees.getLast().getFirst()))) {
-        subtrees.add(new ArrayList<>());
-      }
-      subtrees.getLast().add(change);
-    }
-    return subtrees;
   }
 
   private boolean isAnyOmitted(List<? extends Command> changes) {
@@ -209,7 +155,9 @@ final class SetupApplier {
 
   private void applyPart(
       CommandContext whole, Command change, Function<CommandContext, Outcome> applier) {
-    if (!omitted.containsKey(change) && whole.applyPart(applier) instanceof Rejected rejection) {
+    if (!omitted.containsKey(change)
+        && whole.applyPart(applier) instanceof Rejected rejection
+        && !rejection.equals(UNCHANGED)) {
       omitted.put(change, rejection);
     }
   }
@@ -245,7 +193,7 @@ final class SetupApplier {
       }
     }
     if (context.applyPart(all -> handOver(all, releases, List.copyOf(coupled))).isRejection()) {
-      omitWithOthers(List.copyOf(coupled));
+      coupled.forEach(set -> omitted.putIfAbsent(set, Command.ApplySetup.OMITTED_WITH_OTHERS));
     }
     setup.queues().stream()
         .filter(set -> !coupled.contains(set))
@@ -272,13 +220,33 @@ final class SetupApplier {
     }
     ZPath dead = set.deadLetterQueue();
     Znode before = dead == null ? null : part.find(dead);
-    Outcome outcome = RuleGuard.applyRecipe(part, set, () -> queues.configure(set));
-    if (outcome.isRejection() || dead == null || before == null || before.isReapable()) {
+    Outcome outcome = queues.configure(set);
+    if (outcome.isRejection()) {
       return outcome;
+    } else if (dead != null
+        && before != null
+        && !before.isReapable()
+        && !before.acl().equals(part.existing(dead).acl())) {
+      return QueueConfigurer.tooOpen(set.queue(), dead);
     }
-    return before.acl().equals(part.existing(dead).acl())
-        ? outcome
-        : QueueConfigurer.tooOpen(set.queue(), dead);
+    // RuleGuard.applyRecipe would check only the data that changes.
+    for (ZPath queue : set.paths()) {
+      for (ZPath path : List.of(queue, ItemQueue.anyItem(queue))) {
+        if (part.existing(queue).dataLength() > 0
+            && RuleGuard.checkRecipeData(part, path) instanceof Rejected invalid) {
+          return invalid;
+        }
+      }
+    }
+    return part.changes().stream().allMatch(SetupApplier::isRewrite) ? UNCHANGED : outcome;
+  }
+
+  private static boolean isRewrite(Change change) {
+    return change.before() instanceof Znode old
+        && change.after() instanceof Znode node
+        && old.data().equals(node.data())
+        && old.acl().equals(node.acl())
+        && old.lifetime().equals(node.lifetime());
   }
 
   private static @Nullable Rejected charge(CommandContext part) {
@@ -295,6 +263,11 @@ final class SetupApplier {
     var results = new ArrayList<Outcome>(changes.size());
     for (Command change : changes) {
       Rejected rejection = omitted.get(change);
+      if (rejection != null
+          && rejection.code() == ErrorCode.TOOLARGE
+          && draft.budget.exceedsEntryLimit()) {
+        rejection = Command.ApplySetup.OVER_BUDGET;
+      }
       if (rejection != null && rejectsSetup(change, rejection)) {
         return new Outcome.MultiRejected(true, results.size(), changes.size(), rejection);
       }

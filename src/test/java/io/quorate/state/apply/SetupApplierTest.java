@@ -1,5 +1,6 @@
 package io.quorate.state.apply;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.state.Command;
@@ -13,11 +14,14 @@ import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
+import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.rules.Glob;
 import io.quorate.state.rules.Quota;
 import io.quorate.state.rules.QuotaUsage;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
+import io.quorate.state.rules.RuleSet;
+import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Identity;
@@ -195,37 +199,100 @@ class SetupApplierTest {
             new Command.SetPolicy(large, new Acl(List.of(new Acl.Entry(Acl.ALL, "x509", "CN=ci")))),
             new Command.SetRules(new RuleScope.Subtree(large), Collections.nCopies(4, costly)),
             setRules(ZPath.of("/small"), KEEP));
+    apply(CI, put(ZPath.of("/small/x"), "x"));
 
     Outcome strict = apply(CI, Setups.of(SetupMode.STRICT, changes));
     Policies afterStrict = state.policies();
     var revoking = (Outcome.MultiResult) apply(CI, Setups.of(SetupMode.REVOKING, changes));
 
-    assertThat(strict.toString()).contains("MultiRejected", "failedIndex=1", "TOOLARGE");
+    assertThat(strict.toString()).contains("MultiRejected", "failedIndex=1", "in steps");
     assertThat(afterStrict.all()).isEmpty();
     assertThat(revoking.results().get(1).toString()).contains("TOOLARGE");
     assertThat(state.policies().all()).hasSize(1);
     assertThat(state.rules().at(new RuleScope.Subtree(large))).isNull();
+    assertThat(state.rules().keepVersions(ZPath.of("/small/x"))).isEqualTo(3);
   }
 
   @Test
-  void omittedRuleOmitsTheRulesAndGrantsAroundItButNoOthers() {
+  void omittedRuleHoldsBackNeitherAGrantNorAnUnrelatedRule() {
     Acl old = new Acl(List.of(grant(Acl.ALL, "CN=ci"), grant(Acl.READ, "CN=old")));
     Acl target = new Acl(List.of(grant(Acl.ALL, "CN=ci"), grant(Acl.READ, "CN=new")));
+    ZPath blocked = ZPath.of("/a/a");
     var changes = new ArrayList<Command>();
     for (ZPath path : PATHS) {
       apply(CI, new Command.SetPolicy(path, old));
-      changes.addAll(List.of(new Command.SetPolicy(path, target), setRules(path, KEEP)));
+      apply(CI, setRules(path, Rule.of(new Quota(100, Quota.UNLIMITED))));
+      changes.add(new Command.SetPolicy(path, target));
+      changes.add(setRules(path, Rule.of(new Quota(200, Quota.UNLIMITED))));
     }
     ApplySetup setup = Setups.of(SetupMode.REVOKING, changes);
 
-    apply(CI, setup.withholding(setRules(ZPath.of("/a/a"), KEEP)::equals));
+    apply(CI, setup.withholding(c -> c instanceof Command.OfRules && blocked.equals(c.path())));
 
     for (ZPath path : PATHS) {
-      boolean isUnrelated = path.isWithin(ZPath.of("/b"));
-      assertThat(state.policies().grantsAt(path))
-          .isEqualTo(isUnrelated ? target : new Acl(List.of(grant(Acl.ALL, "CN=ci"))));
-      assertThat(state.rules().at(new RuleScope.Subtree(path)) != null).isEqualTo(isUnrelated);
+      assertThat(state.policies().grantsAt(path)).isEqualTo(target);
+      assertThat(requireNonNull(state.rules().at(new RuleScope.Subtree(path))).quota().maxCount())
+          .isEqualTo(path.equals(blocked) ? 100 : 200);
     }
+  }
+
+  @Test
+  void lowerKeptLimitWaitsForTheOmittedRuleThatWasToMakeSpace() {
+    ZPath bulky = ZPath.of("/a/a");
+    ZPath small = ZPath.of("/a/b");
+    List.of(bulky, small).forEach(path -> apply(CI, setRules(path, KEEP)));
+    List.of("1", "2", "3").forEach(value -> apply(CI, put(small, value)));
+    List.of("1", "2", "3").forEach(value -> apply(CI, put(bulky, value.repeat(10_000))));
+    State before = state;
+    List<Command> changes =
+        List.of(
+            setRules(ZPath.of("/a"), Rule.of(Quota.NONE).withMaxKeptBytes(5_000)),
+            new Command.RemoveRules(new RuleScope.Subtree(bulky)));
+    ApplySetup setup = Setups.of(SetupMode.REVOKING, changes);
+
+    apply(CI, setup.withholding(Command.RemoveRules.class::isInstance));
+
+    assertThat(before.kept().countDroppedIn(state.kept())).isZero();
+    assertThat(state.rules()).isEqualTo(before.rules());
+  }
+
+  @Test
+  void ruleWaitsForTheOmittedRemovalThatWasToFreeCapacity() {
+    for (int i = 0; i < Rules.MAX_COUNT / 2 / 25; i++) {
+      var scope = new RuleScope.Subtree(ZPath.of("/full/" + i));
+      apply(CI, new Command.SetRules(scope, Collections.nCopies(25, KEEP)));
+    }
+    Rules before = state.rules();
+    apply(CI, put(ZPath.of("/a"), "x"));
+    List<Command> changes =
+        List.of(
+            new Command.SetPolicy(ZPath.of("/a"), Acl.OPEN),
+            setRules(ZPath.of("/a"), KEEP),
+            new Command.RemoveRules(new RuleScope.Subtree(ZPath.of("/full/0"))));
+    ApplySetup setup = Setups.of(SetupMode.REVOKING, changes);
+
+    apply(CI, setup.withholding(Command.RemoveRules.class::isInstance));
+
+    assertThat(state.rules()).isEqualTo(before);
+    assertThat(state.policies().all()).hasSize(1);
+    assertThat(state.kept().znodes().get(KeptVersions.nameOf(ZPath.of("/a")))).isNull();
+  }
+
+  @Test
+  void setupIsRejectedIfTheSecretRuleOfAnOmittedChangeDoesNotFit() {
+    ZPath path = ZPath.of("/a");
+    var full = Collections.nCopies(RuleSet.MAX_RULES, KEEP);
+    apply(CI, new Command.SetRules(new RuleScope.Subtree(path), full));
+    List<Command> changes =
+        List.of(
+            new Command.SetPolicy(path, Acl.OPEN),
+            setRules(path, new Rule(null, null, null, true, 0)));
+    ApplySetup setup = Setups.of(SetupMode.REVOKING, changes);
+
+    Outcome outcome = apply(CI, setup.withholding(Command.OfRules.class::isInstance));
+
+    assertThat(outcome.toString()).contains("TOOLARGE", "secret rules");
+    assertThat(state.policies().all()).isEmpty();
   }
 
   private static Acl.Entry grant(int perms, String subject) {

@@ -25,6 +25,14 @@ record Field(String name, JsonNode json, String pointer, @Nullable Integer index
     return Problem.badArguments(detail).with("pointer", pointer).with("index", index);
   }
 
+  /** Returns a warning if the finding is tolerated, and else throws it as an error. */
+  SetupSchemas.Warning warningIf(boolean isTolerated, String detail) {
+    if (!isTolerated) {
+      throw error(detail);
+    }
+    return new SetupSchemas.Warning(detail, pointer);
+  }
+
   Problem unknown(String expected) {
     String shown = index == null ? "\"%.100s\"".formatted(name) : "with a colon";
     return error("unknown field " + shown + "; expected " + expected);

@@ -29,9 +29,11 @@ final class GrantsReader {
 
   private final State state;
   private final List<Identity> caller;
+  private final List<SetupSchemas.Warning> warnings;
   private @Nullable Set<String> storedGrantees;
 
-  GrantsReader(State state, List<Identity> caller) {
+  GrantsReader(State state, List<Identity> caller, List<SetupSchemas.Warning> warnings) {
+    this.warnings = warnings;
     this.state = state;
     this.caller = caller;
   }
@@ -57,13 +59,16 @@ final class GrantsReader {
     String scheme = written.scheme().toLowerCase(Locale.ROOT);
     String id = written.id();
     String who = scheme + ":" + id;
+    if (PLACEHOLDER.matcher(who).find()) {
+      warnings.add(
+          grant.warningIf(
+              isStored(who),
+              "an identity is no pattern or template, and has no empty name; name each identity, or use world:anyone"));
+    }
     if (isStored(who)) {
       return who;
     } else if (scheme.equals("auth")) {
       throw grant.error("auth would depend on who applies the file; name the identity");
-    } else if (PLACEHOLDER.matcher(who).find()) {
-      throw grant.error(
-          "an identity is no pattern or template, and has no empty name; name each identity, or use world:anyone");
     } else if (scheme.equals("digest") && !HashedPassword.isWellFormed(id)) {
       throw grant.error(
           "expected digest:USER:HASH; compute the hash with: " + HashedPassword.HASH_COMMAND);

@@ -16,13 +16,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param policies with the inherited grants
  * @param rules empty for a path that must have no rules
+ * @param warnings of the literal names that look like patterns or templates
  */
 record Setup(
     SetupScope scope,
     NavigableSet<ZPath> paths,
     Map<ZPath, Grants> policies,
     Map<ZPath, List<Rule>> rules,
-    Map<ZPath, Command.SetQueue> queues) {
+    Map<ZPath, Command.SetQueue> queues,
+    List<SetupSchemas.Warning> warnings) {
 
   /** Returns the pointer to the nearest entry at or above {@code path}; null if there is none. */
   @Nullable String pointerTo(ZPath path) {

@@ -146,7 +146,9 @@ class SetupController implements SetupApi {
 
     var report = new SetupReport(setup, state, plan.after(), caller.identities());
     Map<Command, Problem> omitted = planner.omittedIn(plan);
+    warnings.addAll(setup.warnings());
     warnings.addAll(report.skippedFolders(plan));
+    warnings.addAll(report.overridingAcls());
     if (!deletes) {
       warnings.addAll(report.unlisted());
     }
@@ -216,7 +218,7 @@ class SetupController implements SetupApi {
       if (!isFull || plan.command().mode() != Command.SetupMode.REVOKING) {
         throw e;
       }
-      plan = planner.planPolicies(plan.command(), Problems.of(e));
+      plan = planner.planPolicies(plan, Problems.of(e));
       result = submitter.submit(options, plan.command());
     }
     if (result.duplicate()) {

@@ -5,7 +5,9 @@ import io.quorate.state.Command;
 import io.quorate.state.Command.ApplySetup;
 import io.quorate.state.Command.SetQueue;
 import io.quorate.state.ItemQueue;
+import io.quorate.state.MirroredTree;
 import io.quorate.state.Policies.Policy;
+import io.quorate.state.SetupScope;
 import io.quorate.state.State;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
@@ -46,17 +48,28 @@ final class SetupDiff {
         policies.stream()
             .map(Command.OfPolicy::path)
             .anyMatch(path -> !Grants.at(state, path).minus(Grants.at(target, path)).isEmpty());
-    // An unreadable queue always differs, so that its settings cannot be guessed.
+    List<Command.OfRules> rules = ruleChanges(state, setup, deletes);
+    var changed =
+        new SetupScope(
+            Stream.concat(policies.stream(), rules.stream()).map(SetupPlanner::pathOf).toList());
+    // Apply verifies an unchanged queue against the policies and rules around it.
+    Predicate<SetQueue> needsCheck =
+        set -> set.paths().stream().anyMatch(changed::overlaps) || lacksLink(state, caller, set);
     List<SetQueue> queues =
         setup.queues().values().stream()
-            .filter(set -> !readableQueue(state, caller, set.queue()).equals(Optional.of(set)))
+            .filter(
+                set ->
+                    hasOtherSettings(state, caller, set)
+                        || (hasSettings(set)
+                            && needsCheck.test(set)
+                            && maySet(target, caller, set)))
             .toList();
     return new ApplySetup(
         setup.scope(),
         setup.scope().hashOf(state),
         revokes ? Command.SetupMode.REVOKING : Command.SetupMode.STRICT,
         policies,
-        ruleChanges(state, setup, deletes),
+        rules,
         folders(state, setup, queues),
         queues,
         List.of());
@@ -146,6 +159,30 @@ final class SetupDiff {
         new SetQueue(path, config.maxAttempts(), config.deadLetterQueue(), config.maxItems()));
   }
 
+  /** An unreadable queue always differs, so that its settings cannot be guessed. */
+  static boolean hasOtherSettings(State state, List<Identity> caller, SetQueue set) {
+    return !readableQueue(state, caller, set.queue()).equals(Optional.of(set));
+  }
+
+  /** Whether the dead-letter queue is missing, or does not name the queue as its source. */
+  static boolean lacksLink(State state, List<Identity> caller, SetQueue set) {
+    return set.deadLetterQueue() instanceof ZPath dead
+        && state.isAllowedAt(Acl.READ, caller, dead)
+        && !(state.find(dead) instanceof Znode node
+            && set.queue().equals(ItemQueue.Config.of(dead, node, state.level()).sourceQueue()));
+  }
+
+  private static boolean maySet(State state, List<Identity> caller, SetQueue set) {
+    return set.paths().stream()
+        .allMatch(
+            path ->
+                state.isAllowedAt(Acl.READ, caller, path)
+                    && state.isAllowedAt(Acl.WRITE, caller, path)
+                    && (state.find(path) != null
+                        || state.isAllowedAt(Acl.CREATE, caller, path.parent()))
+                    && !MirroredTree.isMirrored(state, new RuleScope.Subtree(path)));
+  }
+
   static boolean hasSettings(SetQueue set) {
     return !set.equals(new SetQueue(set.queue(), 0, null, ItemQueue.Config.DEFAULT_MAX_ITEMS));
   }
@@ -157,15 +194,12 @@ final class SetupDiff {
   private static List<Command.Create> folders(
       State state, Setup setup, Collection<SetQueue> queues) {
     var needed = new TreeSet<ZPath>(ZPath.DEPTH_FIRST);
-    for (SetQueue set : queues) {
-      needed.add(set.queue());
-      Optional.ofNullable(set.deadLetterQueue()).ifPresent(needed::add);
-    }
+    queues.forEach(set -> needed.addAll(set.paths()));
     Predicate<ZPath> isNeeded =
         path -> needed.ceiling(path) instanceof ZPath next && next.isWithin(path);
     return Stream.concat(needed.stream(), setup.paths().stream())
         .distinct()
-        .filter(path -> state.find(path) == null)
+        .filter(path -> state.find(path) == null && !SetupReader.hasWildcard(path))
         .sorted(Comparator.comparing(isNeeded.negate()::test).thenComparing(ZPath.DEPTH_FIRST))
         .map(path -> folder(path, setup))
         .toList();

@@ -8,17 +8,24 @@ import io.quorate.protocol.http.exchange.RequestWork;
 import io.quorate.protocol.http.handler.CommandSubmitter.WriteOptions;
 import io.quorate.state.Command;
 import io.quorate.state.Command.ApplySetup;
+import io.quorate.state.ItemQueue;
 import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.State;
 import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.mvcc.KeyRange;
+import io.quorate.state.rules.RuleScope;
+import io.quorate.state.rules.ScopedRule;
+import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Dry-runs the command of one setup, and checks what apply does not: wider access and dropped
@@ -70,18 +77,43 @@ final class SetupPlanner {
         .omissions()
         .forEach(
             (change, rejection) -> {
-              if (change instanceof Command.OfPolicy
-                  && rejection.equals(ApplySetup.OMITTED_WITH_OTHERS)) {
-                withheld.remove(change); // its rules are withheld
-              } else if (change instanceof Command.OfPolicy || change instanceof Command.OfRules) {
+              if (change instanceof Command.OfPolicy || change instanceof Command.OfRules) {
                 withheld.put(change, problemOf(command, rejection));
+              } else if (change instanceof Command.SetQueue set) {
+                withholdValidation(preview, set);
               }
             });
     return withheld.isEmpty() ? preview : dryRun(command.withholding(withheld::containsKey));
   }
 
-  /** Returns the plan in which all changes but those of policies are withheld. */
-  SetupPreview planPolicies(ApplySetup command, Problem cause) {
+  /** A format or a schema would make the queue reject every item. */
+  private void withholdValidation(SetupPreview preview, Command.SetQueue set) {
+    Set<RuleScope> scopes =
+        set.paths().stream()
+            .flatMap(queue -> Stream.of(queue, ItemQueue.anyItem(queue)))
+            .flatMap(path -> preview.after().rules().matching(path).stream())
+            .filter(scoped -> scoped.rule().validates())
+            .map(ScopedRule::scope)
+            .collect(Collectors.toSet());
+    String detail =
+        "a format or schema would apply to the queue " + set.queue() + "; narrow the rule's match";
+    preview.command().rules().stream()
+        .filter(change -> scopes.contains(change.scope()))
+        .forEach(change -> withheld.put(change, new Problem(422, "INVALIDVALUE", detail)));
+  }
+
+  /** Returns {@code plan} with all changes withheld but those of policies. */
+  SetupPreview planPolicies(SetupPreview plan, Problem cause) {
+    // A queue that the plan has only verified is no omission.
+    Map<Command, Rejected> omissions = plan.omissions();
+    List<Identity> caller = options.caller().identities();
+    ApplySetup command =
+        plan.command()
+            .retainingQueues(
+                set ->
+                    omissions.containsKey(set)
+                        || SetupDiff.hasOtherSettings(state, caller, set)
+                        || SetupDiff.lacksLink(state, caller, set));
     command.changes().stream()
         .filter(change -> !(change instanceof Command.OfPolicy))
         .forEach(change -> withheld.putIfAbsent(change, cause));
@@ -129,9 +161,10 @@ final class SetupPlanner {
   /** Returns the error of a command whose outcome is a rejection. */
   Problem rejectionOf(ApplySetup command, Outcome outcome) {
     if (outcome instanceof Outcome.MultiRejected failed) {
-      return setup.locate(
-          problemOf(command, failed.rejection()),
-          pathOf(command.changes().get(failed.failedIndex())));
+      Problem problem = problemOf(command, failed.rejection());
+      return failed.rejection().equals(ApplySetup.OVER_BUDGET)
+          ? problem
+          : setup.locate(problem, pathOf(command.changes().get(failed.failedIndex())));
     }
     var rejection = (Rejected) outcome;
     Problem problem = problemOf(command, rejection);

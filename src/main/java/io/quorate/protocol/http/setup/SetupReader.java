@@ -3,6 +3,7 @@ package io.quorate.protocol.http.setup;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.rules.RuleDocuments;
+import io.quorate.protocol.http.setup.SetupSchemas.Warning;
 import io.quorate.state.Command;
 import io.quorate.state.Command.SetQueue;
 import io.quorate.state.ItemQueue;
@@ -18,6 +19,7 @@ import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -69,12 +71,13 @@ final class SetupReader {
   private final Map<ZPath, List<Rule>> rules = new TreeMap<>(ZPath.DEPTH_FIRST);
   private final Map<ZPath, SetQueue> queues = new TreeMap<>(ZPath.DEPTH_FIRST);
   private final Set<ZPath> deadLetterQueues = new HashSet<>();
+  private final List<Warning> warnings = new ArrayList<>();
   private long pathChars;
 
   private SetupReader(State state, List<Identity> caller) {
     this.state = state;
     this.caller = caller;
-    this.grantsReader = new GrantsReader(state, caller);
+    this.grantsReader = new GrantsReader(state, caller, warnings);
   }
 
   /**
@@ -90,7 +93,8 @@ final class SetupReader {
         .fields("a mapping of paths such as /teams/shop")
         .forEach(reader::readEntry);
     var scope = new SetupScope(List.copyOf(reader.paths));
-    return new Setup(scope, reader.paths, reader.policies(), reader.rules, reader.queues);
+    return new Setup(
+        scope, reader.paths, reader.policies(), reader.rules, reader.queues, reader.warnings);
   }
 
   /** Each policy has a copy of the inherited grants, so a small body can exceed any limit. */
@@ -157,21 +161,32 @@ final class SetupReader {
     if (path.depth() > MAX_DEPTH) {
       throw source.error("a path has at most " + MAX_DEPTH + " segments");
     }
-    if (PLACEHOLDER.matcher(text).find() && !isInUse(path)) {
-      throw source.error(
-          "a path is no pattern or template, so %s would be a literal name; list each path, or use a rule's match"
-              .formatted(text));
+    if (PLACEHOLDER.matcher(text).find() && !hasValueWithin(path)) {
+      // An entry without sections only lets --delete remove what is stored there.
+      boolean isBare =
+          source.json().isNull() || source.json().equals(Json.MAPPER.createObjectNode());
+      warnings.add(
+          source.warningIf(
+              hasWildcard(path) ? isBare : isStored(path),
+              "a path is no pattern or template, so %s is a literal name; list each path, or use a rule's match"
+                  .formatted(text)));
     }
     return path;
   }
 
-  /** Whether a policy or rule is stored at {@code root}, or a value at or below it. */
-  private boolean isInUse(ZPath root) {
+  static boolean hasWildcard(ZPath path) {
+    return path.toString().contains("*");
+  }
+
+  private boolean isStored(ZPath path) {
+    return SetupScope.mayAdminister(state, caller, path, Command.SetupMode.REVOKING)
+        && (state.policies().at(path) != null
+            || state.rules().at(new RuleScope.Subtree(path)) != null);
+  }
+
+  private boolean hasValueWithin(ZPath root) {
     if (!SetupScope.mayAdminister(state, caller, root, Command.SetupMode.REVOKING)) {
       return false;
-    } else if (state.policies().at(root) != null
-        || state.rules().at(new RuleScope.Subtree(root)) != null) {
-      return true;
     }
     var found = new AtomicBoolean(state.find(root) instanceof Znode top && top.dataLength() > 0);
     state
@@ -224,9 +239,9 @@ final class SetupReader {
 
   private String match(RuleScope scope, Field field) {
     String match = field.text();
-    if (PLACEHOLDER_IN_MATCH.matcher(match).find() && !isStoredMatch(scope, match)) {
-      throw field.error(
-          "match is a glob with * ** ? and {a,b}, in which + and variables are literal");
+    if (PLACEHOLDER_IN_MATCH.matcher(match).find()) {
+      String detail = "match is a glob with * ** ? and {a,b}, in which + and variables are literal";
+      warnings.add(field.warningIf(isStoredMatch(scope, match), detail));
     }
     return match;
   }

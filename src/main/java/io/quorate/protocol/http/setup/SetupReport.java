@@ -14,8 +14,10 @@ import io.quorate.state.Policies.Policy;
 import io.quorate.state.SetupScope;
 import io.quorate.state.State;
 import io.quorate.state.rules.Rule;
+import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -32,19 +34,27 @@ record SetupReport(Setup setup, State before, State after, List<Identity> caller
   /** The limit on the paths in a warning, and on the warnings of one kind. */
   private static final int MAX_LISTED = 50;
 
-  /** Includes the policies that have only lost permissions, because their change is omitted. */
+  /** Includes the omitted changes that were made in part, and no queue that was only verified. */
   List<Change> changes(ApplySetup command, Set<Command> omitted) {
     return command.changes().stream()
-        .filter(change -> !(change instanceof Command.Create))
-        .filter(change -> !omitted.contains(change) || hasChangedPolicy(change))
+        .filter(change -> isListed(change, omitted))
         .sorted(Comparator.comparing(SetupPlanner::pathOf, ZPath.DEPTH_FIRST))
         .map(this::describe)
         .toList();
   }
 
-  private boolean hasChangedPolicy(Command change) {
-    return change instanceof Command.OfPolicy policy
-        && !Objects.equals(before.policies().at(policy.path()), after.policies().at(policy.path()));
+  private boolean isListed(Command change, Set<Command> omitted) {
+    return switch (change) {
+      case Command.OfPolicy policy ->
+          !Objects.equals(before.policies().at(policy.path()), after.policies().at(policy.path()));
+      case Command.OfRules rules ->
+          !Objects.equals(before.rules().at(rules.scope()), after.rules().at(rules.scope()));
+      case SetQueue set when !omitted.contains(set) ->
+          SetupDiff.hasOtherSettings(before, caller, set)
+              || (SetupDiff.lacksLink(before, caller, set)
+                  && set.paths().stream().allMatch(before.tree()::contains));
+      default -> false;
+    };
   }
 
   /** The changes that only depend on another come last. */
@@ -78,6 +88,34 @@ record SetupReport(Setup setup, State before, State after, List<Identity> caller
     return warnings;
   }
 
+  /** Checks only the setup's own paths and dead-letter queues, which needs no scan. */
+  List<Warning> overridingAcls() {
+    return Stream.concat(
+            setup.paths().stream(),
+            setup.queues().values().stream().flatMap(set -> set.paths().stream()))
+        .distinct()
+        .flatMap(path -> overridingAcl(path).stream())
+        .limit(MAX_LISTED)
+        .toList();
+  }
+
+  private Optional<Warning> overridingAcl(ZPath path) {
+    if (after.find(path) instanceof Znode node
+        && !node.acl().equals(Acl.OPEN)
+        && after.policies().nearest(path) instanceof Policy policy
+        && setup.policies().get(policy.path()) instanceof Grants grants
+        && before.mayListPolicy(caller, path)) {
+      List<String> denied = grants.minus(Grants.of(node.acl())).describe("%s is denied %s");
+      String detail =
+          "the ACL of %s overrides a grant: %s; change it with quorate acl"
+              .formatted(path, String.join("; ", denied));
+      return denied.isEmpty()
+          ? Optional.empty()
+          : Optional.of(new Warning(detail, setup.pointerTo(path)));
+    }
+    return Optional.empty();
+  }
+
   private static String sectionOf(Command change) {
     return switch (change) {
       case Command.OfPolicy policy -> "policy";
@@ -100,7 +138,9 @@ record SetupReport(Setup setup, State before, State after, List<Identity> caller
     } else if (change instanceof SetQueue set) {
       Optional<SetQueue> old = SetupDiff.readableQueue(before, caller, path);
       isNew = old.isPresent() && !SetupDiff.hasSettings(old.get());
-      if (old.isPresent() && !isNew) {
+      if (old.equals(Optional.of(set))) {
+        details.add("its dead-letter queue is linked again");
+      } else if (old.isPresent() && !isNew) {
         details.add("- " + Json.MAPPER.writeValueAsString(SetupSchemas.Queue.of(old.get())));
       }
       details.add("+ " + Json.MAPPER.writeValueAsString(SetupSchemas.Queue.of(set)));

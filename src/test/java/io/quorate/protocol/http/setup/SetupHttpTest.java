@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -133,7 +134,7 @@ class SetupHttpTest {
           """
           x-common: {}                                  | /x-common                | begins with a slash
           /a/: {}                                       | /~1a~1                   | ends with a slash
-          /apps/*/secrets: {}                           | /~1apps~1*~1secrets      | no pattern
+          /apps/*/secrets: {rules: {secret: true}}      | /~1apps~1*~1secrets      | no pattern
           /apps/+/secrets: {}                           | /~1apps~1+~1secrets      | no pattern
           /apps/${X}: {}                                | /~1apps~1${X}            | no pattern
           /t/$TEAM/v: {}                                | /~1t~1$TEAM~1v           | no pattern
@@ -187,8 +188,142 @@ class SetupHttpTest {
     operator.put("/znodes/certs/*.example.com/key", "x");
 
     assertThat(apply(yaml).path("changes")).hasSize(1);
-    operator.delete("/znodes/certs/*.example.com/key");
-    assertThat(apply(yaml).path("changes")).as("the stored rule").isEmpty();
+  }
+
+  @Test
+  void storedWildcardPathIsRejectedButCanBeRemoved() {
+    operator.put("/rules?path=/star/*/secrets", "{\"secret\":true}");
+
+    RawResponse kept = post(OPERATOR, PLAN, "/star/*/secrets: {rules: {secret: true}}");
+    JsonNode removal = accepted(OPERATOR, DELETE, "/star/*/secrets:");
+
+    assertThat(kept.text()).contains("BADARGUMENTS", "no pattern");
+    assertThat(texts(removal.path("changes"), "action")).containsExactly("remove");
+    assertThat(warnings(removal)).contains("no pattern");
+    assertThat(state().find(ZPath.of("/star/*"))).isNull();
+    assertThat(accepted(OPERATOR, DELETE, "/star/*/secrets:").path("changes")).isEmpty();
+  }
+
+  @Test
+  void otherStoredPlaceholdersGetAWarning() {
+    operator.put("/rules?path=/plus/%2B", "{\"match\":\"+/key\",\"secret\":true}");
+    operator.put(
+        "/policies?path=/plus", "{\"grants\":[{\"who\":\"group:x*\",\"perms\":[\"read\"]}]}");
+
+    JsonNode plan =
+        accepted(
+            OPERATOR,
+            PLAN,
+            "/plus: {grants: {group:x*: read}}\n/plus/+: {rules: {match: +/key, secret: true}}");
+
+    assertThat(plan.path("changes")).isEmpty();
+    assertThat(texts(plan.path("warnings"), "pointer"))
+        .contains("/~1plus/grants", "/~1plus~1+", "/~1plus~1+/rules/match");
+  }
+
+  private static String queueSetup(String root, String rootSections, String queueSections) {
+    return "%1$s: {%2$s}\n%1$s/q: {queue: {maxAttempts: 1, dead: %1$s/dead}, %3$s}\n"
+        .formatted(root, rootSections, queueSections);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          /format | rules: {format: json}                   | ''                    | validates the value
+          /items  | rules: {format: json, match: 'q/*/*'}   | ''                    | validates the value
+          /hidden | ''                                      | rules: {secret: true} | are secret
+          /wider  | grants: {CI: all}                       | ''                    |
+          """)
+  void ruleThatBreaksAnUnchangedQueueIsRejected(
+      String root, String rootSections, String queueSections, @Nullable String error) {
+    apply(queueSetup(root, "", ""));
+    Object queue = state().find(ZPath.of(root + "/q"));
+
+    RawResponse response = post(CI, APPLY, queueSetup(root, rootSections, queueSections));
+
+    if (error == null) {
+      assertThat(texts(response.json().path("changes"), "section")).containsExactly("policy");
+    } else {
+      assertThat(response.text()).contains(error, "not-applied");
+    }
+    assertThat(state().find(ZPath.of(root + "/q"))).isEqualTo(queue);
+  }
+
+  @Test
+  void revocationOmitsTheRuleThatWouldBreakAQueue() {
+    apply(queueSetup("/json", "grants: {CI: all, group:old: read}", ""));
+
+    JsonNode result =
+        accepted(CI, APPLY, queueSetup("/json", "grants: {CI: all}, rules: {format: json}", ""));
+
+    assertThat(texts(result.path("omitted"), "section")).containsExactly("rules");
+    assertThat(texts(result.path("omitted"), "code")).containsExactly("INVALIDVALUE");
+    assertThat(as(CI).post("/queues/json/q", "{}").status()).isLessThan(300);
+    assertThat(grants("/json")).doesNotContain("old");
+  }
+
+  @Test
+  void revocationOnAQueueAloneReportsItsDeadLetterQueue() {
+    String grants = "grants: {CI: all, group:sup: read}";
+    apply(queueSetup("/sup", grants, ""));
+
+    JsonNode result = accepted(CI, APPLY, queueSetup("/sup", grants, "grants: {group:sup: []}"));
+
+    assertThat(result.path("omitted").toString()).contains("/sup/dead admits clients");
+    assertThat(grants("/sup/q")).doesNotContain("sup");
+  }
+
+  @Test
+  void unchangedQueueNeedsNoWritePermission() {
+    apply(queueSetup("/ro", "grants: {CI: [read, admin]}", ""));
+
+    JsonNode result =
+        accepted(CI, APPLY, queueSetup("/ro", "grants: {CI: [read, admin], TEAM: read}", ""));
+
+    assertThat(texts(result.path("changes"), "section")).containsExactly("policy");
+  }
+
+  @Test
+  void deletedDeadLetterQueueIsLinkedAgain() {
+    String yaml = queueSetup("/link", "", "") + "/link/dead:";
+    apply(yaml);
+    var linked = Objects.requireNonNull(state().find(ZPath.of("/link/dead"))).data();
+
+    for (boolean isRecreated : List.of(false, true)) {
+      operator.delete("/znodes/link/dead?recursive=true");
+      if (isRecreated) {
+        apply("/link/dead:");
+      }
+
+      assertThat(apply(yaml).path("changes")).hasSize(isRecreated ? 1 : 0);
+      assertThat(Objects.requireNonNull(state().find(ZPath.of("/link/dead"))).data())
+          .isEqualTo(linked);
+    }
+  }
+
+  @Test
+  void planWarnsOfAnAclThatOverridesAGrant() {
+    apply("/acl/x:");
+    restrict("/acl/x", "a");
+
+    JsonNode plan = accepted(OPERATOR, PLAN, "/acl: {grants: {group:dash: read}}\n/acl/x:");
+
+    assertThat(warnings(plan))
+        .contains("the ACL of /acl/x overrides a grant: group:dash is denied read");
+  }
+
+  @Test
+  void setupThatExceedsTheWorkBudgetBlamesNoEntry() {
+    ObjectNode body = Json.MAPPER.createObjectNode();
+    String parent = "/budget" + "/p".repeat(90) + "/";
+    IntStream.range(0, 8_000)
+        .forEach(i -> body.putObject(parent + i).putObject("queue").put("maxItems", 5));
+
+    RawResponse response = operator.post("/setup?" + PLAN, body.toString());
+
+    assertThat(response.text()).contains("TOOLARGE", "in steps").doesNotContain("pointer");
   }
 
   @Test
@@ -263,7 +398,7 @@ class SetupHttpTest {
           {"/veto/value: {queue: {maxItems: 5}}", "has other data"},
           {"/veto/q: {queue: {maxAttempts: 1, dead: /veto/dead}}", "cannot share"},
           {"/veto/private: {queue: {maxItems: 5}}", "read the settings"},
-          {"/veto/private: {rules: {secret: true}}", "administer /veto/private"},
+          {"/veto/private: {rules: {keepVersions: 2}}", "administer /veto/private"},
           {"/veto/private/x:", "create children"},
           {"/veto/kept: {rules: {keepVersions: 1}}", "dropping 2 kept versions"}
         }) {
@@ -317,17 +452,20 @@ class SetupHttpTest {
   }
 
   @Test
-  void grantIsOmittedWithTheSecretRuleBelowIt() {
+  void omittedRuleStillMasksItsSecretsFromANewReader() {
     apply("/dash: {grants: {CI: all, group:old: read}}\n/dash/keys:");
     restrict("/dash/keys", "a");
-    String yaml = "/dash: {grants: {CI: all, TEAM: read}}\n/dash/keys: {rules: {secret: true}}";
+    String yaml =
+        "/dash: {grants: {CI: all, TEAM: read}}\n/dash/keys: {rules: {secret: true, keepVersions: 2}}";
 
     JsonNode plan = accepted(CI, PLAN, yaml);
     JsonNode result = accepted(CI, APPLY, yaml);
 
-    assertThat(texts(result.path("omitted"), "section")).containsExactly("rules", "policy");
-    assertThat(result.path("changes")).hasSize(1).isEqualTo(plan.path("changes"));
-    assertThat(grants("/dash")).doesNotContain("old", "team");
+    assertThat(texts(result.path("omitted"), "section")).containsExactly("rules");
+    assertThat(result.path("changes")).hasSize(2).isEqualTo(plan.path("changes"));
+    assertThat(grants("/dash")).contains("team").doesNotContain("old");
+    assertThat(state().rules().isSecret(ZPath.of("/dash/keys/pw"))).isTrue();
+    assertThat(state().rules().keepVersions(ZPath.of("/dash/keys/pw"))).isZero();
   }
 
   @Test
