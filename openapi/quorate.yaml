@@ -8061,9 +8061,9 @@ paths:
       tags:
       - setup
       summary: Export the setup of a subtree
-      description: Returns a setup that plans no change. Quorate-Warning names what
-        it does not cover. Requires the admin permission at the path and in every
-        policy below it.
+      description: Returns a setup that plans no change. Quorate-Warning names unreadable
+        paths. Requires the admin permission at the path and in every policy below
+        it.
       operationId: exportSetup
       parameters:
       - name: path

@@ -16,6 +16,7 @@ import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
@@ -494,6 +495,18 @@ public sealed interface Command {
     default @Nullable ZPath path() {
       return scope() instanceof RuleScope.Subtree subtree ? subtree.path() : null;
     }
+
+    /** The rules that the scope has afterwards. */
+    default List<Rule> rules() {
+      return List.of();
+    }
+
+    /** Returns {@code rules} after {@code changes}, whose scopes must be subtrees. */
+    static Rules applyAll(List<OfRules> changes, Rules rules) {
+      var byScope = new LinkedHashMap<RuleScope, List<Rule>>();
+      changes.forEach(change -> byScope.put(change.scope(), change.rules()));
+      return rules.withAll(byScope);
+    }
   }
 
   /** Replaces the rules of {@code scope}. The constructor throws like {@link RuleSet#check}. */
@@ -526,8 +539,9 @@ public sealed interface Command {
    * Changes policies and rules, and then creates folders and configures queues, in one zxid. The
    * outcome is an {@link Outcome.MultiResult} with one result for each of {@link #changes}, in
    * which an omitted change has its rejection. An omitted policy still loses permissions, and
-   * omitted rules still gain their secret rules. A change that removes a protection is omitted with
-   * one above or below that would add it.
+   * omitted rules still gain their secret rules. The removal of a policy is omitted if an omission
+   * above withholds a permission from it. Changes of rules at, above or below an omitted one are
+   * omitted too, transitively.
    *
    * @param expectedHash the {@link SetupScope#hashOf hash} from which the changes were computed
    * @param policies without {@link ChangeGrants}, at most one per path
@@ -574,12 +588,6 @@ public sealed interface Command {
       return change instanceof Create
           && result instanceof Outcome.Rejected rejection
           && rejection.code() == ErrorCode.QUOTAEXCEEDED;
-    }
-
-    /** Returns this command with only the selected queues, and nothing withheld. */
-    public ApplySetup retainingQueues(Predicate<SetQueue> isRetained) {
-      List<SetQueue> rest = queues.stream().filter(isRetained).toList();
-      return new ApplySetup(scope, expectedHash, mode, policies, rules, folders, rest, List.of());
     }
 
     /** Returns this command with exactly the selected changes withheld. */

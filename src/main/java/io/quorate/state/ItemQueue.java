@@ -1,5 +1,6 @@
 package io.quorate.state;
 
+import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.IllegalPathException;
 import io.quorate.state.tree.Lifetime;
@@ -35,6 +36,9 @@ public final class ItemQueue {
   public static final String TAKEN = "taken";
   public static final String DELAYED = "delayed";
   public static final List<String> ITEM_FOLDERS = List.of(READY, TAKEN, DELAYED);
+
+  /** The permissions that expose an item. ADMIN can grant the other two. */
+  public static final int EXPOSING_PERMISSIONS = Acl.READ | Acl.DELETE | Acl.ADMIN;
 
   /** Maximum number of other znodes to skip when looking for items. */
   public static final int MAX_SKIPPED_ZNODES = 100;

@@ -509,6 +509,7 @@ class SetupCommandsTest {
     assertThat(unprotected.err()).contains("WIDERACCESS");
     assertThat(occupied.err()).contains("NODEEXISTS", "delete it: its policies and rules stay");
     assertThat(applied.status()).as(applied.err()).isZero();
+    assertThat(applied.err()).doesNotContain("not linked");
     assertThat(http.get("/policies").text()).doesNotContain("/ren/shop");
     assertThat(http.get("/queues/ren/store/orders").text())
         .contains("/ren/store/failed", "\"ready\":1");

@@ -64,40 +64,65 @@ final class MirroredRules {
     return wanted;
   }
 
-  /** Returns the commands that copy the rules, except that they unmask nothing. */
+  /**
+   * Returns the commands that copy the rules, except that they unmask nothing and drop no version.
+   */
   static List<Command> narrowingChanges(Map<RuleScope, List<Rule>> wanted, State state) {
     var commands = new ArrayList<Command>();
     wanted.forEach(
         (scope, rules) -> {
-          RuleSet current = state.rules().at(scope);
+          List<Rule> current = state.rules().listAt(scope);
           List<Rule> both =
-              Protections.withSecretsOf(current == null ? List.of() : current.rules(), rules);
+              Protections.withVersionsOf(current, Protections.withSecretsOf(current, rules));
           if (both.size() > RuleSet.MAX_RULES) {
+            int versions = both.stream().mapToInt(Rule::keepVersions).max().orElseThrow();
             both =
-                Stream.concat(Stream.of(Protections.secret(null)), rules.stream())
+                Stream.concat(
+                        Stream.of(Protections.secret(null).withKeepVersions(versions)),
+                        rules.stream())
                     .limit(RuleSet.MAX_RULES)
                     .toList();
           }
-          commands.addAll(replacement(scope, both, state));
+          commands.addAll(replacement(scope, withoutLowerLimit(current, both), state));
         });
     return commands;
   }
 
-  /** Returns the commands that remove all differences. A rule that has moved never lapses. */
+  /**
+   * Returns the commands that remove the differences that {@link #narrowingChanges} leaves. A lower
+   * {@code maxKeptBytes} may count on the other changes, so these are last, the innermost first.
+   */
   static List<Command> changes(Mirror mirror, Map<RuleScope, List<Rule>> wanted, State state) {
     var commands = new ArrayList<Command>();
-    wanted.forEach((scope, rules) -> commands.addAll(replacement(scope, rules, state)));
+    var lowerLimits = new ArrayList<Command>();
+    wanted.forEach(
+        (scope, rules) -> {
+          List<Rule> interim = withoutLowerLimit(state.rules().listAt(scope), rules);
+          commands.addAll(replacement(scope, interim, state));
+          if (!interim.equals(rules)) {
+            lowerLimits.addAll(0, replacement(scope, rules, state));
+          }
+        });
     for (RuleSet set : state.rules().all()) {
       if (isMirrored(mirror, set.scope()) && !wanted.containsKey(set.scope())) {
         commands.add(new Command.RemoveRules(set.scope()));
       }
     }
+    commands.addAll(lowerLimits);
     return commands;
   }
 
+  private static List<Rule> withoutLowerLimit(List<Rule> current, List<Rule> rules) {
+    long limit = keptLimitOf(current);
+    return keptLimitOf(rules) < limit ? withKeptLimit(rules, limit) : rules;
+  }
+
+  private static long keptLimitOf(List<Rule> rules) {
+    return rules.stream().mapToLong(Rule::maxKeptBytes).min().orElse(Quota.UNLIMITED);
+  }
+
   private static List<Command> replacement(RuleScope scope, List<Rule> rules, State state) {
-    RuleSet current = state.rules().at(scope);
-    if (current != null && current.rules().equals(rules)) {
+    if (state.rules().listAt(scope).equals(rules)) {
       return List.of();
     }
     var commands = new ArrayList<>(intermediateLimits(scope, rules, state.kept()));
@@ -148,7 +173,7 @@ final class MirroredRules {
   /** Approaches a {@code maxKeptBytes} that would drop too many versions for one command. */
   private static List<Command> intermediateLimits(
       RuleScope scope, List<Rule> rules, KeptVersions kept) {
-    long target = rules.stream().mapToLong(Rule::maxKeptBytes).min().orElse(Quota.UNLIMITED);
+    long target = keptLimitOf(rules);
     long keptBytes =
         switch (scope) {
           case RuleScope.Subtree(ZPath root) ->

@@ -1,6 +1,7 @@
 package io.quorate.state.apply;
 
 import io.quorate.state.FormatLevel;
+import io.quorate.state.ItemQueue;
 import io.quorate.state.Policies;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
@@ -13,9 +14,6 @@ import java.util.List;
  * its source queue denies. Not thread-safe.
  */
 final class DeadLetterAcls {
-  /** The permissions that expose an item. ADMIN can grant the other two. */
-  private static final int EXPOSING_PERMISSIONS = Acl.READ | Acl.DELETE | Acl.ADMIN;
-
   private final CommandContext context;
 
   DeadLetterAcls(CommandContext context) {
@@ -83,7 +81,7 @@ final class DeadLetterAcls {
         .allMatch(
             entry -> {
               int allowed = toAnyone | granted.getOrDefault(grantee(entry), 0);
-              return (entry.perms() & EXPOSING_PERMISSIONS & ~allowed) == 0;
+              return (entry.perms() & ItemQueue.EXPOSING_PERMISSIONS & ~allowed) == 0;
             });
   }
 

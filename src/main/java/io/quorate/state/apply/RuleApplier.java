@@ -174,7 +174,7 @@ final class RuleApplier {
     return null;
   }
 
-  static long maxKeptBytes(@Nullable RuleSet set) {
+  private static long maxKeptBytes(@Nullable RuleSet set) {
     return set == null ? Quota.UNLIMITED : set.maxKeptBytes();
   }
 

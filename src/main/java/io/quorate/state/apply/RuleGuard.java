@@ -116,7 +116,7 @@ final class RuleGuard {
         && (before == null ? after.dataLength() > 0 : !before.data().equals(after.data()));
   }
 
-  static @Nullable Rejected checkRecipeData(CommandContext context, ZPath path) {
+  private static @Nullable Rejected checkRecipeData(CommandContext context, ZPath path) {
     if (path.isWithin(ZooKeeperQuotas.ROOT)) {
       return null;
     }

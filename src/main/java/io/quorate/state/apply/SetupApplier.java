@@ -2,13 +2,11 @@ package io.quorate.state.apply;
 
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
-import io.quorate.state.ItemQueue;
 import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.Policies;
 import io.quorate.state.SetupScope;
 import io.quorate.state.State;
-import io.quorate.state.history.Change;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
@@ -35,9 +33,6 @@ final class SetupApplier {
 
   /** The schemes whose identities several clients may have, the narrower first. */
   private static final List<String> SHARED_SCHEMES = List.of("ip", "group");
-
-  /** Rolls back a part that has only verified a queue, so that its znodes get no new version. */
-  private static final Rejected UNCHANGED = Rejected.of(ErrorCode.CONFLICT, null, "unchanged");
 
   private final CommandContext context;
   private final StateDraft draft;
@@ -86,7 +81,7 @@ final class SetupApplier {
   private Outcome applyChanges(State before) {
     Policies target = before.policies().withAll(setup.policies());
     for (Command.OfPolicy change : setup.policies()) {
-      if (grants(change.path(), target)
+      if (grantsMore(target, draft.policies, change.path())
           && !before.isAllowedAt(Acl.ADMIN, context.author().identities(), change.path())) {
         omitted.put(change, Rejections.noAuth(change.path(), "administer"));
       }
@@ -103,17 +98,28 @@ final class SetupApplier {
     return outcome();
   }
 
-  /** Whether any identity gains a permission at {@code path}. */
-  private boolean grants(ZPath path, Policies target) {
-    return !target.grantsAt(path).isWithin(draft.policies.grantsAt(path));
+  private static boolean grantsMore(Policies policies, Policies others, ZPath path) {
+    return !policies.grantsAt(path).isWithin(others.grantsAt(path));
   }
 
   private boolean isAnyOmitted(List<? extends Command> changes) {
     return changes.stream().anyMatch(omitted::containsKey);
   }
 
-  /** A policy whose change is omitted still loses what it must lose. */
+  /** The removal of a policy relies on the policy above, so it is omitted if that falls short. */
   private Outcome applyPolicies(Policies target) {
+    Policies partial =
+        isAnyOmitted(setup.policies()) ? draft.policies.withAll(policyChanges(target)) : target;
+    for (Command.OfPolicy change : setup.policies()) {
+      if (change instanceof Command.RemovePolicy && grantsMore(target, partial, change.path())) {
+        omitted.putIfAbsent(change, Command.ApplySetup.OMITTED_WITH_OTHERS);
+      }
+    }
+    return new PolicyApplier(context, draft).applyAll(policyChanges(target));
+  }
+
+  /** A policy whose change is omitted still loses what it must lose. */
+  private List<Command.OfPolicy> policyChanges(Policies target) {
     var changes = new ArrayList<Command.OfPolicy>();
     for (Command.OfPolicy change : setup.policies()) {
       if (!omitted.containsKey(change)) {
@@ -127,7 +133,7 @@ final class SetupApplier {
         changes.add(new Command.SetPolicy(path, common));
       }
     }
-    return new PolicyApplier(context, draft).applyAll(changes);
+    return changes;
   }
 
   /**
@@ -155,9 +161,7 @@ final class SetupApplier {
 
   private void applyPart(
       CommandContext whole, Command change, Function<CommandContext, Outcome> applier) {
-    if (!omitted.containsKey(change)
-        && whole.applyPart(applier) instanceof Rejected rejection
-        && !rejection.equals(UNCHANGED)) {
+    if (!omitted.containsKey(change) && whole.applyPart(applier) instanceof Rejected rejection) {
       omitted.put(change, rejection);
     }
   }
@@ -220,33 +224,15 @@ final class SetupApplier {
     }
     ZPath dead = set.deadLetterQueue();
     Znode before = dead == null ? null : part.find(dead);
-    Outcome outcome = queues.configure(set);
-    if (outcome.isRejection()) {
-      return outcome;
-    } else if (dead != null
+    Outcome outcome = RuleGuard.applyRecipe(part, set, () -> queues.configure(set));
+    if (!outcome.isRejection()
+        && dead != null
         && before != null
         && !before.isReapable()
         && !before.acl().equals(part.existing(dead).acl())) {
       return QueueConfigurer.tooOpen(set.queue(), dead);
     }
-    // RuleGuard.applyRecipe would check only the data that changes.
-    for (ZPath queue : set.paths()) {
-      for (ZPath path : List.of(queue, ItemQueue.anyItem(queue))) {
-        if (part.existing(queue).dataLength() > 0
-            && RuleGuard.checkRecipeData(part, path) instanceof Rejected invalid) {
-          return invalid;
-        }
-      }
-    }
-    return part.changes().stream().allMatch(SetupApplier::isRewrite) ? UNCHANGED : outcome;
-  }
-
-  private static boolean isRewrite(Change change) {
-    return change.before() instanceof Znode old
-        && change.after() instanceof Znode node
-        && old.data().equals(node.data())
-        && old.acl().equals(node.acl())
-        && old.lifetime().equals(node.lifetime());
+    return outcome;
   }
 
   private static @Nullable Rejected charge(CommandContext part) {

@@ -102,6 +102,10 @@ public record Rule(
     }
   }
 
+  public Rule withKeepVersions(int count) {
+    return new Rule(match, format, schema, secret, count, quota, maxKeptBytes, team);
+  }
+
   public Rule withMaxKeptBytes(long limit) {
     return new Rule(match, format, schema, secret, keepVersions, quota, limit, team);
   }

@@ -163,6 +163,11 @@ public final class Rules {
     return (scope instanceof RuleScope.Subtree ? subtrees : keyPrefixes).at(scope);
   }
 
+  /** Like {@link #at}, but returns an empty list if there are no rules. */
+  public List<Rule> listAt(RuleScope scope) {
+    return at(scope) instanceof RuleSet set ? set.rules() : List.of();
+  }
+
   /** Returns the next version, in which {@code scope} has {@code rules}. */
   public Rules with(RuleScope scope, List<Rule> rules) {
     return replace(scope, new RuleSet(scope, rules, version + 1));

@@ -93,8 +93,10 @@ class MirrorBatchTest {
 
   private void copyRule(String rule) throws IOException {
     var rules = Json.MAPPER.readTree("{\"rules\":[{\"path\":\"/app\",\"rules\":[" + rule + "]}]}");
-    MirroredRules.narrowingChanges(MirroredRules.read(Mirror.of(state).orElseThrow(), rules), state)
-        .forEach(this::apply);
+    Mirror mirror = Mirror.of(state).orElseThrow();
+    var wanted = MirroredRules.read(mirror, rules);
+    MirroredRules.narrowingChanges(wanted, state).forEach(this::apply);
+    MirroredRules.changes(mirror, wanted, state).forEach(this::apply);
   }
 
   private long keptBytes() {

@@ -197,20 +197,20 @@ class SetupApplierTest {
     List<Command> changes =
         List.of(
             new Command.SetPolicy(large, new Acl(List.of(new Acl.Entry(Acl.ALL, "x509", "CN=ci")))),
-            new Command.SetRules(new RuleScope.Subtree(large), Collections.nCopies(4, costly)),
-            setRules(ZPath.of("/small"), KEEP));
-    apply(CI, put(ZPath.of("/small/x"), "x"));
+            setRules(ZPath.of("/a"), KEEP),
+            new Command.SetRules(new RuleScope.Subtree(large), Collections.nCopies(4, costly)));
+    apply(CI, put(ZPath.of("/a/x"), "x"));
 
     Outcome strict = apply(CI, Setups.of(SetupMode.STRICT, changes));
     Policies afterStrict = state.policies();
     var revoking = (Outcome.MultiResult) apply(CI, Setups.of(SetupMode.REVOKING, changes));
 
-    assertThat(strict.toString()).contains("MultiRejected", "failedIndex=1", "in steps");
+    assertThat(strict.toString()).contains("MultiRejected", "failedIndex=2", "in steps");
     assertThat(afterStrict.all()).isEmpty();
-    assertThat(revoking.results().get(1).toString()).contains("TOOLARGE");
+    assertThat(revoking.results().get(2).toString()).contains("TOOLARGE");
     assertThat(state.policies().all()).hasSize(1);
     assertThat(state.rules().at(new RuleScope.Subtree(large))).isNull();
-    assertThat(state.rules().keepVersions(ZPath.of("/small/x"))).isEqualTo(3);
+    assertThat(state.rules().keepVersions(ZPath.of("/a/x"))).isEqualTo(3);
   }
 
   @Test
@@ -232,7 +232,7 @@ class SetupApplierTest {
     for (ZPath path : PATHS) {
       assertThat(state.policies().grantsAt(path)).isEqualTo(target);
       assertThat(requireNonNull(state.rules().at(new RuleScope.Subtree(path))).quota().maxCount())
-          .isEqualTo(path.equals(blocked) ? 100 : 200);
+          .isEqualTo(path.isWithin(blocked.parent()) ? 100 : 200);
     }
   }
 
@@ -291,8 +291,22 @@ class SetupApplierTest {
 
     Outcome outcome = apply(CI, setup.withholding(Command.OfRules.class::isInstance));
 
-    assertThat(outcome.toString()).contains("TOOLARGE", "secret rules");
+    assertThat(outcome.toString()).contains("TOOLARGE", "secret rules", "revocation by itself");
     assertThat(state.policies().all()).isEmpty();
+  }
+
+  @Test
+  void setupIsRejectedIfTheSecretRuleOfAnOmittedChangeExceedsTheLimitOfTheCluster() {
+    for (int i = 0; i < Rules.MAX_COUNT / 2 / 25; i++) {
+      var scope = new RuleScope.Subtree(ZPath.of("/full/" + i));
+      apply(CI, new Command.SetRules(scope, Collections.nCopies(25, KEEP)));
+    }
+    Command secret = setRules(ZPath.of("/full/0"), new Rule(null, null, null, true, 0));
+    ApplySetup setup = Setups.of(SetupMode.REVOKING, List.of(secret));
+
+    Outcome outcome = apply(CI, setup.withholding(change -> true));
+
+    assertThat(outcome.toString()).contains("TOOLARGE", "rule limit", "revocation by itself");
   }
 
   private static Acl.Entry grant(int perms, String subject) {

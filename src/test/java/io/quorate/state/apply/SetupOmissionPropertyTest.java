@@ -21,6 +21,8 @@ import io.quorate.state.rules.Quota;
 import io.quorate.state.rules.QuotaUsage;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
+import io.quorate.state.rules.RuleSet;
+import io.quorate.state.rules.ScopedRule;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Identity;
@@ -34,6 +36,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +52,7 @@ class SetupOmissionPropertyTest {
       PATHS.stream().flatMap(path -> Stream.of(path.child("key"), path.child("v"))).toList();
   private static final ZPath LARGE = ZPath.of("/t/0");
   private static final List<String> READERS = List.of("CN=r1", "CN=r2", "CN=r3");
+  private static final List<String> SCHEMAS = List.of("{\"minimum\":0}", "{\"maximum\":9}");
   private static final Author CI = new Author(0, Author.ANY_GENERATION, identity("CN=ci"));
 
   enum Obstacle {
@@ -124,12 +128,14 @@ class SetupOmissionPropertyTest {
     if (obstacle == Obstacle.ACL) {
       obstructedPolicies.add(restricted);
     }
-    checkAccess(whole, applied.state(), obstructedPolicies, context);
+    checkAccess(before, whole, applied.state(), obstructedPolicies, context);
+    checkRestrictions(before, whole, applied.state(), context);
     checkValues(before, whole, applied.state(), omitted, context);
     return !omitted.isEmpty();
   }
 
-  private static void checkAccess(State whole, State after, Set<ZPath> obstructed, String context) {
+  private static void checkAccess(
+      State before, State whole, State after, Set<ZPath> obstructed, String context) {
     for (ZPath path : PATHS) {
       ZPath governing =
           whole.policies().nearest(path) instanceof Policies.Policy policy
@@ -139,13 +145,38 @@ class SetupOmissionPropertyTest {
           obstructed.stream().anyMatch(own -> path.isWithin(own) && own.isWithin(governing));
       for (String reader : READERS) {
         boolean isAdmitted = whole.policies().grantsAt(path).allows(Acl.READ, identity(reader));
-        if (!isAdmitted || !isObstructed) {
+        boolean wasAdmitted = before.policies().grantsAt(path).allows(Acl.READ, identity(reader));
+        if (!isAdmitted || wasAdmitted || !isObstructed) {
           assertThat(after.policies().grantsAt(path).allows(Acl.READ, identity(reader)))
               .as("%s at %s, %s", reader, path, context)
               .isEqualTo(isAdmitted);
         }
       }
     }
+  }
+
+  /** A value that both setups reject, for its content or for a quota, is still rejected. */
+  private static void checkRestrictions(State before, State whole, State after, String context) {
+    for (ZPath value : VALUES) {
+      for (String schema : SCHEMAS) {
+        Predicate<State> rejects =
+            state -> rulesOf(state, value).anyMatch(rule -> schema.equals(rule.schema()));
+        if (rejects.test(before) && rejects.test(whole)) {
+          assertThat(rejects.test(after)).as("%s at %s, %s", schema, value, context).isTrue();
+        }
+      }
+      assertThat(maxCount(after, value))
+          .as("quota of %s, %s", value, context)
+          .isLessThanOrEqualTo(Math.max(maxCount(before, value), maxCount(whole, value)));
+    }
+  }
+
+  private static long maxCount(State state, ZPath path) {
+    return RuleSet.quotaOf(rulesOf(state, path).toList()).maxCount();
+  }
+
+  private static Stream<Rule> rulesOf(State state, ZPath path) {
+    return state.rules().matching(path).stream().map(ScopedRule::rule);
   }
 
   private static void checkValues(
@@ -212,6 +243,9 @@ class SetupOmissionPropertyTest {
       return Rule.of(new Quota(10_000 + random.nextInt(3), Quota.UNLIMITED));
     }
     Glob match = random.nextBoolean() ? null : Glob.parse(random.nextBoolean() ? "**/key" : "v");
+    if (random.nextInt(3) == 0) {
+      return new Rule(match, null, SCHEMAS.get(random.nextInt(SCHEMAS.size())), false, 0);
+    }
     boolean isSecret = random.nextInt(3) == 0;
     return new Rule(match, null, null, isSecret, random.nextInt(4) + (isSecret ? 0 : 1));
   }

@@ -46,7 +46,7 @@ interface SetupApi {
       operationId = "exportSetup",
       summary = "Export the setup of a subtree",
       description =
-          "Returns a setup that plans no change. Quorate-Warning names what it does not cover."
+          "Returns a setup that plans no change. Quorate-Warning names unreadable paths."
               + " Requires the admin permission at the path and in every policy below it.")
   @Api.Param(name = "path", description = "Root of the subtree. Defaults to the root.")
   @Api.ConsistencyParams

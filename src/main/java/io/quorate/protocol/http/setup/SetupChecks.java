@@ -1,7 +1,6 @@
 package io.quorate.protocol.http.setup;
 
 import io.quorate.protocol.http.exchange.HttpCaller;
-import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.handler.RuleAccess;
@@ -11,16 +10,18 @@ import io.quorate.server.rules.InvalidRuleException;
 import io.quorate.server.rules.ValueValidator;
 import io.quorate.state.Command;
 import io.quorate.state.Command.ApplySetup;
+import io.quorate.state.Command.SetQueue;
+import io.quorate.state.ItemQueue;
 import io.quorate.state.MirroredTree;
 import io.quorate.state.Policies;
 import io.quorate.state.Policies.Policy;
 import io.quorate.state.SetupScope;
 import io.quorate.state.State;
 import io.quorate.state.rules.Rule;
-import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.Rules;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -90,28 +91,24 @@ record SetupChecks(State state, HttpCaller caller) {
     }
   }
 
-  /** Compiles each new schema once, and returns a warning for each keyword that has no effect. */
-  List<Warning> checkSchemas(Setup setup, ApplySetup command, ValueValidator.Request checks) {
-    var warnings = new ArrayList<Warning>();
+  /** Compiles each schema of the changed rules once. */
+  void requireValidSchemas(Setup setup, ApplySetup command, ValueValidator.Request checks) {
     var checked = new HashSet<String>();
     for (Command.OfRules change : command.rules()) {
-      List<Rule> rules = change instanceof Command.SetRules set ? set.rules() : List.of();
+      List<Rule> rules = change.rules();
       for (int i = 0; i < rules.size(); i++) {
         String schema = rules.get(i).schema();
-        if (schema == null || isStored(schema, change.scope()) || !checked.add(schema)) {
+        if (schema == null || !checked.add(schema)) {
           continue;
         }
-        String pointer = setup.pointerTo(SetupPlanner.pathOf(change)) + "/rules/" + i + "/schema";
         try {
-          for (String keyword : checks.checkSchema(schema)) {
-            warnings.add(new Warning("unknown schema keyword has no effect: " + keyword, pointer));
-          }
+          checks.checkSchema(schema);
         } catch (InvalidRuleException e) {
+          String pointer = setup.pointerTo(SetupPlanner.pathOf(change)) + "/rules/" + i + "/schema";
           throw Problem.badArguments(String.valueOf(e.getMessage())).with("pointer", pointer);
         }
       }
     }
-    return warnings;
   }
 
   /** Warns of the values that violate {@code changed}, if the caller may read them already. */
@@ -137,10 +134,93 @@ record SetupChecks(State state, HttpCaller caller) {
     return warnings;
   }
 
-  private boolean isStored(String schema, RuleScope scope) {
-    return SetupDiff.rulesAt(state, scope).stream()
-        .flatMap(rule -> Stream.ofNullable(rule.schema()))
-        .anyMatch(
-            stored -> SetupDiff.isSame(Json.MAPPER.readTree(stored), Json.MAPPER.readTree(schema)));
+  /**
+   * Checks that the desired policies and rules suit the setup's queues. No error depends on data,
+   * so a tenant cannot hold up a revocation with one.
+   *
+   * @return a warning for each missing link, and each violation that the stored setup has too
+   * @throws Problem for any other violation
+   */
+  List<Warning> checkQueues(Setup setup, ApplySetup command) {
+    Policies policies = state.policies().withAll(command.policies());
+    Rules rules = Command.OfRules.applyAll(command.rules(), state.rules());
+    var reconfigured = new HashSet<>(command.queues());
+    var warnings = new ArrayList<Warning>();
+    for (SetQueue set : setup.queues().values()) {
+      String pointer = setup.pointerTo(set.queue());
+      List<ZPath> visible = set.paths().stream().filter(path -> isVisible(setup, path)).toList();
+      for (Violation found : violations(set, visible, policies, rules)) {
+        if (!violations(set, visible, state.policies(), state.rules()).contains(found)) {
+          throw new Problem(found.status(), found.code(), found.detail()).with("pointer", pointer);
+        }
+        warnings.add(new Warning(found.detail(), pointer));
+      }
+      if (!reconfigured.contains(set) && lacksLink(set)) {
+        String detail =
+            "the dead-letter queue %s is not linked to %s, and may accept no item; set the queue's settings again with PUT /queues"
+                .formatted(set.deadLetterQueue(), set.queue());
+        warnings.add(new Warning(detail, pointer));
+      }
+    }
+    return warnings;
+  }
+
+  private record Violation(int status, String code, String detail) {}
+
+  private static List<Violation> violations(
+      SetQueue set, List<ZPath> visible, Policies policies, Rules rules) {
+    ZPath queue = set.queue();
+    var found = new ArrayList<Violation>();
+    for (ZPath path : visible) {
+      if (isValidated(rules, path)) {
+        String detail =
+            "a format or schema applies to the queue %s: narrow the rule's match".formatted(path);
+        found.add(new Violation(422, "INVALIDVALUE", detail));
+      }
+    }
+    if (set.deadLetterQueue() instanceof ZPath dead && visible.contains(dead)) {
+      if (rules.isSecret(ItemQueue.anyItem(queue)) && !rules.isSecret(ItemQueue.anyItem(dead))) {
+        String detail =
+            "the items of %s are secret: mark %s as secret with a rule".formatted(queue, dead);
+        found.add(new Violation(409, "CONFLICT", detail));
+      }
+      if (admitsMore(policies, dead, queue)) {
+        String detail =
+            "the dead-letter queue %s admits clients that %s denies: give both the same grants, and no policy below"
+                .formatted(dead, queue);
+        found.add(new Violation(409, "CONFLICT", detail));
+      }
+    }
+    return found;
+  }
+
+  /** A dead-letter queue may lie outside the setup, whose checks must not probe hidden paths. */
+  private boolean isVisible(Setup setup, ZPath path) {
+    return setup.scope().covers(path)
+        || state.isAllowedAt(Acl.READ, caller.identities(), path)
+        || state.isAllowedAt(Acl.ADMIN, caller.identities(), path);
+  }
+
+  private static boolean isValidated(Rules rules, ZPath queue) {
+    return rules.hasValidation()
+        && Stream.of(queue, ItemQueue.anyItem(queue))
+            .flatMap(path -> rules.matching(path).stream())
+            .anyMatch(scoped -> scoped.rule().validates());
+  }
+
+  /** As in the narrowing of a dead-letter queue's ACL, a policy below it may admit anyone. */
+  private static boolean admitsMore(Policies policies, ZPath dead, ZPath queue) {
+    boolean hasPolicyBelow = policies.within(dead).anyMatch(policy -> !policy.path().equals(dead));
+    Grants admitted = Grants.of(hasPolicyBelow ? Acl.OPEN : policies.grantsAt(dead));
+    return admitted.minus(Grants.of(policies.grantsAt(queue))).permissions().values().stream()
+        .anyMatch(mask -> (mask & ItemQueue.EXPOSING_PERMISSIONS) != 0);
+  }
+
+  /** Whether the dead-letter queue is missing, or does not name the queue as its source. */
+  private boolean lacksLink(SetQueue set) {
+    return set.deadLetterQueue() instanceof ZPath dead
+        && state.isAllowedAt(Acl.READ, caller.identities(), dead)
+        && !(state.find(dead) instanceof Znode node
+            && set.queue().equals(ItemQueue.Config.of(dead, node, state.level()).sourceQueue()));
   }
 }

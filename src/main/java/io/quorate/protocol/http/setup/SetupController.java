@@ -108,7 +108,7 @@ class SetupController implements SetupApi {
     ApplySetup command =
         RequestWork.compute(
             workBytes, () -> SetupDiff.between(state, setup, caller.identities(), deletes));
-    var warnings = new ArrayList<>(check(checks, setup, command));
+    check(checks, setup, command);
     var planner =
         new SetupPlanner(
             state,
@@ -118,6 +118,8 @@ class SetupController implements SetupApi {
             preview ->
                 accessGuard.checkSetup(target, options, state, preview.after(), preview.command()));
     SetupPreview plan = planner.plan(command);
+    var warnings =
+        new ArrayList<>(RequestWork.compute(workBytes, () -> checks.checkQueues(setup, command)));
     boolean hasWrites = plan.after().zxid() != state.zxid();
     long hash = setup.scope().hashOf(state, path -> state.mayListPolicy(caller.identities(), path));
     String etag = "s" + Long.toHexString(hash);
@@ -187,12 +189,16 @@ class SetupController implements SetupApi {
 
   private record Submitted(SetupPreview plan, WriteResult result) {}
 
-  /** Returns the warnings of the checks. */
-  private List<Warning> check(SetupChecks checks, Setup setup, ApplySetup command) {
+  private void check(SetupChecks checks, Setup setup, ApplySetup command) {
     checks.requireAdministered(setup.scope(), command.mode(), setup::locate);
     checks.requireNoLockout(setup, command);
     checks.requireNotMirrored(setup, command);
-    return await(validator.submit(request -> checks.checkSchemas(setup, command, request)));
+    await(
+        validator.submit(
+            request -> {
+              checks.requireValidSchemas(setup, command, request);
+              return true;
+            }));
   }
 
   private static void requireUnchanged(Precondition requested, String etag, State state) {
@@ -238,7 +244,7 @@ class SetupController implements SetupApi {
     new SetupChecks(state, caller)
         .requireAdministered(
             new SetupScope(List.of(root)), Command.SetupMode.STRICT, (problem, path) -> problem);
-    SetupExport.omissions(state, caller.identities(), root).forEach(RequestWarnings::add);
+    SetupExport.omittedQueues(state, caller.identities(), root).ifPresent(RequestWarnings::add);
     long bytes =
         state.policies().heapBytes() + (long) WORK_BYTES_PER_BYTE * state.rules().sizeBytes();
     RequestWork.reserveUpTo(bytes);

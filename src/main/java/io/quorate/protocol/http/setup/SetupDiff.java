@@ -5,13 +5,10 @@ import io.quorate.state.Command;
 import io.quorate.state.Command.ApplySetup;
 import io.quorate.state.Command.SetQueue;
 import io.quorate.state.ItemQueue;
-import io.quorate.state.MirroredTree;
 import io.quorate.state.Policies.Policy;
-import io.quorate.state.SetupScope;
 import io.quorate.state.State;
 import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
-import io.quorate.state.rules.RuleSet;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.FolderType;
@@ -48,28 +45,17 @@ final class SetupDiff {
         policies.stream()
             .map(Command.OfPolicy::path)
             .anyMatch(path -> !Grants.at(state, path).minus(Grants.at(target, path)).isEmpty());
-    List<Command.OfRules> rules = ruleChanges(state, setup, deletes);
-    var changed =
-        new SetupScope(
-            Stream.concat(policies.stream(), rules.stream()).map(SetupPlanner::pathOf).toList());
-    // Apply verifies an unchanged queue against the policies and rules around it.
-    Predicate<SetQueue> needsCheck =
-        set -> set.paths().stream().anyMatch(changed::overlaps) || lacksLink(state, caller, set);
+    // An unreadable queue always differs, so that its settings cannot be guessed.
     List<SetQueue> queues =
         setup.queues().values().stream()
-            .filter(
-                set ->
-                    hasOtherSettings(state, caller, set)
-                        || (hasSettings(set)
-                            && needsCheck.test(set)
-                            && maySet(target, caller, set)))
+            .filter(set -> !readableQueue(state, caller, set.queue()).equals(Optional.of(set)))
             .toList();
     return new ApplySetup(
         setup.scope(),
         setup.scope().hashOf(state),
         revokes ? Command.SetupMode.REVOKING : Command.SetupMode.STRICT,
         policies,
-        rules,
+        ruleChanges(state, setup, deletes),
         folders(state, setup, queues),
         queues,
         List.of());
@@ -108,7 +94,7 @@ final class SetupDiff {
     desired.forEach(
         (path, rules) -> {
           var scope = new RuleScope.Subtree(path);
-          List<Rule> stored = rulesAt(state, scope);
+          List<Rule> stored = state.rules().listAt(scope);
           if (!onlyIn(rules, stored).isEmpty() || !onlyIn(stored, rules).isEmpty()) {
             changes.add(
                 rules.isEmpty()
@@ -117,10 +103,6 @@ final class SetupDiff {
           }
         });
     return changes;
-  }
-
-  static List<Rule> rulesAt(State state, RuleScope scope) {
-    return state.rules().at(scope) instanceof RuleSet set ? set.rules() : List.of();
   }
 
   /**
@@ -133,12 +115,8 @@ final class SetupDiff {
     List<JsonNode> known = others.stream().map(RuleDocuments::withoutDefaults).toList();
     return rules.stream()
         .map(RuleDocuments::withoutDefaults)
-        .filter(rule -> known.stream().noneMatch(other -> isSame(rule, other)))
+        .filter(rule -> known.stream().noneMatch(other -> rule.equals(BY_VALUE, other)))
         .toList();
-  }
-
-  static boolean isSame(JsonNode a, JsonNode b) {
-    return a.equals(BY_VALUE, b);
   }
 
   private static boolean isSameNumber(JsonNode a, JsonNode b) {
@@ -157,30 +135,6 @@ final class SetupDiff {
     }
     return Optional.of(
         new SetQueue(path, config.maxAttempts(), config.deadLetterQueue(), config.maxItems()));
-  }
-
-  /** An unreadable queue always differs, so that its settings cannot be guessed. */
-  static boolean hasOtherSettings(State state, List<Identity> caller, SetQueue set) {
-    return !readableQueue(state, caller, set.queue()).equals(Optional.of(set));
-  }
-
-  /** Whether the dead-letter queue is missing, or does not name the queue as its source. */
-  static boolean lacksLink(State state, List<Identity> caller, SetQueue set) {
-    return set.deadLetterQueue() instanceof ZPath dead
-        && state.isAllowedAt(Acl.READ, caller, dead)
-        && !(state.find(dead) instanceof Znode node
-            && set.queue().equals(ItemQueue.Config.of(dead, node, state.level()).sourceQueue()));
-  }
-
-  private static boolean maySet(State state, List<Identity> caller, SetQueue set) {
-    return set.paths().stream()
-        .allMatch(
-            path ->
-                state.isAllowedAt(Acl.READ, caller, path)
-                    && state.isAllowedAt(Acl.WRITE, caller, path)
-                    && (state.find(path) != null
-                        || state.isAllowedAt(Acl.CREATE, caller, path.parent()))
-                    && !MirroredTree.isMirrored(state, new RuleScope.Subtree(path)));
   }
 
   static boolean hasSettings(SetQueue set) {

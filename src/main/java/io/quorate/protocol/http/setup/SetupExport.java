@@ -3,24 +3,20 @@ package io.quorate.protocol.http.setup;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.RequestWork;
-import io.quorate.protocol.http.handler.RuleAccess;
 import io.quorate.protocol.http.rules.RuleDocuments;
 import io.quorate.state.Command.SetQueue;
-import io.quorate.state.KeyPermissions;
 import io.quorate.state.RecipeZnodes;
 import io.quorate.state.SetupScope;
 import io.quorate.state.State;
-import io.quorate.state.mvcc.auth.Accounts;
-import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.RuleSet;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -91,9 +87,8 @@ final class SetupExport {
     return own;
   }
 
-  /** Returns what the export does not cover, as sentences for a header. */
-  static List<String> omissions(State state, List<Identity> caller, ZPath root) {
-    var sentences = new ArrayList<String>();
+  /** Returns a sentence for a header, if a policy may hide queues from the caller. */
+  static Optional<String> omittedQueues(State state, List<Identity> caller, ZPath root) {
     List<String> unreadable =
         state
             .policies()
@@ -101,24 +96,12 @@ final class SetupExport {
             .filter(policy -> !policy.grants().allows(Acl.READ, caller))
             .map(policy -> RequestTarget.encode(policy.path().toString()))
             .toList();
-    if (!unreadable.isEmpty()) {
-      String more = unreadable.size() > 1 ? " and " + (unreadable.size() - 1) + " more paths" : "";
-      sentences.add(
-          "You may not read %.200s%s, so the queues there are not exported."
-              .formatted(unreadable.getFirst(), more));
-    }
-    var access = new RuleAccess(state, caller);
-    if (state.rules().all().stream()
-        .anyMatch(
-            set -> set.scope() instanceof RuleScope.KeyPrefix && access.maySee(set.scope()))) {
-      sentences.add("The rules of etcd keys are not exported.");
-    }
-    Accounts accounts = state.keys().accounts();
-    boolean hasAccounts = !accounts.userNames().isEmpty() || !accounts.roleNames().isEmpty();
-    if (hasAccounts && KeyPermissions.of(state, caller).mayManageAccounts()) {
-      sentences.add(
-          "The users and roles of etcd are not exported; \"quorate backup\" includes them.");
-    }
-    return sentences;
+    String more = unreadable.size() > 1 ? " and " + (unreadable.size() - 1) + " more paths" : "";
+    return unreadable.stream()
+        .findFirst()
+        .map(
+            first ->
+                "You may not read %.200s%s, so the queues there are not exported."
+                    .formatted(first, more));
   }
 }

@@ -8,24 +8,17 @@ import io.quorate.protocol.http.exchange.RequestWork;
 import io.quorate.protocol.http.handler.CommandSubmitter.WriteOptions;
 import io.quorate.state.Command;
 import io.quorate.state.Command.ApplySetup;
-import io.quorate.state.ItemQueue;
 import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.Rejected;
 import io.quorate.state.State;
 import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.mvcc.KeyRange;
-import io.quorate.state.rules.RuleScope;
-import io.quorate.state.rules.ScopedRule;
-import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Dry-runs the command of one setup, and checks what apply does not: wider access and dropped
@@ -79,41 +72,14 @@ final class SetupPlanner {
             (change, rejection) -> {
               if (change instanceof Command.OfPolicy || change instanceof Command.OfRules) {
                 withheld.put(change, problemOf(command, rejection));
-              } else if (change instanceof Command.SetQueue set) {
-                withholdValidation(preview, set);
               }
             });
     return withheld.isEmpty() ? preview : dryRun(command.withholding(withheld::containsKey));
   }
 
-  /** A format or a schema would make the queue reject every item. */
-  private void withholdValidation(SetupPreview preview, Command.SetQueue set) {
-    Set<RuleScope> scopes =
-        set.paths().stream()
-            .flatMap(queue -> Stream.of(queue, ItemQueue.anyItem(queue)))
-            .flatMap(path -> preview.after().rules().matching(path).stream())
-            .filter(scoped -> scoped.rule().validates())
-            .map(ScopedRule::scope)
-            .collect(Collectors.toSet());
-    String detail =
-        "a format or schema would apply to the queue " + set.queue() + "; narrow the rule's match";
-    preview.command().rules().stream()
-        .filter(change -> scopes.contains(change.scope()))
-        .forEach(change -> withheld.put(change, new Problem(422, "INVALIDVALUE", detail)));
-  }
-
   /** Returns {@code plan} with all changes withheld but those of policies. */
   SetupPreview planPolicies(SetupPreview plan, Problem cause) {
-    // A queue that the plan has only verified is no omission.
-    Map<Command, Rejected> omissions = plan.omissions();
-    List<Identity> caller = options.caller().identities();
-    ApplySetup command =
-        plan.command()
-            .retainingQueues(
-                set ->
-                    omissions.containsKey(set)
-                        || SetupDiff.hasOtherSettings(state, caller, set)
-                        || SetupDiff.lacksLink(state, caller, set));
+    ApplySetup command = plan.command();
     command.changes().stream()
         .filter(change -> !(change instanceof Command.OfPolicy))
         .forEach(change -> withheld.putIfAbsent(change, cause));

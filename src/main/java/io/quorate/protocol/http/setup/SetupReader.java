@@ -8,6 +8,7 @@ import io.quorate.state.Command;
 import io.quorate.state.Command.SetQueue;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.Policies;
+import io.quorate.state.RecipeZnodes;
 import io.quorate.state.RulePermissions;
 import io.quorate.state.SetupScope;
 import io.quorate.state.State;
@@ -61,6 +62,10 @@ final class SetupReader {
 
   /** The same in a rule's match, which is a glob. */
   private static final Pattern PLACEHOLDER_IN_MATCH = Pattern.compile("(^|/)\\+(/|$)|" + VARIABLE);
+
+  /** A character or segment that no path has, or an unescaped space at an end or after a comma. */
+  private static final Pattern TYPO_IN_MATCH =
+      Pattern.compile("\\p{Cc}|/(/|$)|(^|/)\\.\\.?(/|$)|^ |, |(?<!\\\\) $");
 
   private final State state;
   private final List<Identity> caller;
@@ -188,17 +193,21 @@ final class SetupReader {
     if (!SetupScope.mayAdminister(state, caller, root, Command.SetupMode.REVOKING)) {
       return false;
     }
-    var found = new AtomicBoolean(state.find(root) instanceof Znode top && top.dataLength() > 0);
+    var found = new AtomicBoolean(state.find(root) instanceof Znode top && isValue(top));
     state
         .tree()
         .forEachBelow(
             root,
             null,
             (path, node) -> {
-              found.compareAndSet(false, node.dataLength() > 0);
+              found.compareAndSet(false, isValue(node));
               return !found.get();
             });
     return found.get();
+  }
+
+  private static boolean isValue(Znode node) {
+    return RecipeZnodes.Content.of(node) == RecipeZnodes.Content.VALUE;
   }
 
   private List<Rule> rules(ZPath path, Field section) {
@@ -242,14 +251,20 @@ final class SetupReader {
     if (PLACEHOLDER_IN_MATCH.matcher(match).find()) {
       String detail = "match is a glob with * ** ? and {a,b}, in which + and variables are literal";
       warnings.add(field.warningIf(isStoredMatch(scope, match), detail));
+    } else if (TYPO_IN_MATCH.matcher(match).find()) {
+      String detail =
+          "match has a control character such as a line break, an empty, . or .. segment, or a"
+              + " space at one end or after a comma; write it like '{*.key,secrets/**}', with a"
+              + " backslash before such a space if the name has it";
+      warnings.add(field.warningIf(isStoredMatch(scope, match), detail));
     }
     return match;
   }
 
   private boolean isStoredMatch(RuleScope scope, String match) {
     return RulePermissions.mayAdminister(state, caller, scope)
-        && state.rules().at(scope) instanceof RuleSet stored
-        && stored.rules().stream().anyMatch(rule -> match.equals(String.valueOf(rule.match())));
+        && state.rules().listAt(scope).stream()
+            .anyMatch(rule -> match.equals(String.valueOf(rule.match())));
   }
 
   private static JsonNode schema(Field field) {

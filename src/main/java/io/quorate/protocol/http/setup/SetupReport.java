@@ -34,7 +34,7 @@ record SetupReport(Setup setup, State before, State after, List<Identity> caller
   /** The limit on the paths in a warning, and on the warnings of one kind. */
   private static final int MAX_LISTED = 50;
 
-  /** Includes the omitted changes that were made in part, and no queue that was only verified. */
+  /** Includes the omitted changes that were made in part. */
   List<Change> changes(ApplySetup command, Set<Command> omitted) {
     return command.changes().stream()
         .filter(change -> isListed(change, omitted))
@@ -49,10 +49,7 @@ record SetupReport(Setup setup, State before, State after, List<Identity> caller
           !Objects.equals(before.policies().at(policy.path()), after.policies().at(policy.path()));
       case Command.OfRules rules ->
           !Objects.equals(before.rules().at(rules.scope()), after.rules().at(rules.scope()));
-      case SetQueue set when !omitted.contains(set) ->
-          SetupDiff.hasOtherSettings(before, caller, set)
-              || (SetupDiff.lacksLink(before, caller, set)
-                  && set.paths().stream().allMatch(before.tree()::contains));
+      case SetQueue set -> !omitted.contains(set);
       default -> false;
     };
   }
@@ -130,17 +127,15 @@ record SetupReport(Setup setup, State before, State after, List<Identity> caller
     var details = new ArrayList<String>();
     boolean isNew;
     if (change instanceof Command.OfRules rules) {
-      List<Rule> old = SetupDiff.rulesAt(before, rules.scope());
-      List<Rule> changed = SetupDiff.rulesAt(after, rules.scope());
+      List<Rule> old = before.rules().listAt(rules.scope());
+      List<Rule> changed = after.rules().listAt(rules.scope());
       isNew = old.isEmpty();
       SetupDiff.onlyIn(old, changed).forEach(rule -> details.add("- " + rule));
       SetupDiff.onlyIn(changed, old).forEach(rule -> details.add("+ " + rule));
     } else if (change instanceof SetQueue set) {
       Optional<SetQueue> old = SetupDiff.readableQueue(before, caller, path);
       isNew = old.isPresent() && !SetupDiff.hasSettings(old.get());
-      if (old.equals(Optional.of(set))) {
-        details.add("its dead-letter queue is linked again");
-      } else if (old.isPresent() && !isNew) {
+      if (old.isPresent() && !isNew) {
         details.add("- " + Json.MAPPER.writeValueAsString(SetupSchemas.Queue.of(old.get())));
       }
       details.add("+ " + Json.MAPPER.writeValueAsString(SetupSchemas.Queue.of(set)));

@@ -16,11 +16,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.yaml.snakeyaml.Yaml;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -182,12 +182,52 @@ class SetupHttpTest {
   @Test
   void pathWithAnAsteriskIsAcceptedOnlyIfAValueExistsThere() {
     operator.put("/znodes/certs/*.example.com/key?parents=true", "");
+    operator.put("/queues/certs/*.example.com/jobs", "{\"maxItems\":100}");
     String yaml = "/certs/*.example.com: {rules: {secret: true}}";
     assertThat(post(OPERATOR, PLAN, yaml).status()).isEqualTo(400);
 
     operator.put("/znodes/certs/*.example.com/key", "x");
 
     assertThat(apply(yaml).path("changes")).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "*.key\n",
+        "*.key ",
+        " *.key",
+        "*.key, *.pem",
+        "{a, b}",
+        "./x",
+        "a/../x",
+        "a//x",
+        "secrets/"
+      })
+  void matchThatCannotBeMeantIsRejected(String match) {
+    String yaml =
+        "/typo: {rules: {secret: true, match: %s}}"
+            .formatted(Json.MAPPER.writeValueAsString(match));
+
+    assertThat(post(OPERATOR, PLAN, yaml).text()).contains("BADARGUMENTS", "/~1typo/rules/match");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "Doe,\\ J*|Doe, Jane",
+        "a\\ *\\ *|a b c",
+        "'\\ a\\ '|' a '",
+        "**/.env|a/.env",
+        "a b,c|a b,c",
+        "{a/,}...|..."
+      })
+  void unusualMatchIsAccepted(String match, String name) {
+    JsonNode result = apply("/meant: {rules: {secret: true, match: '%s'}}".formatted(match));
+
+    assertThat(warnings(result)).doesNotContain("match");
+    assertThat(state().rules().isSecret(ZPath.of("/meant/" + name))).isTrue();
   }
 
   @Test
@@ -231,48 +271,48 @@ class SetupHttpTest {
       delimiter = '|',
       textBlock =
           """
-          /format | rules: {format: json}                   | ''                    | validates the value
-          /items  | rules: {format: json, match: 'q/*/*'}   | ''                    | validates the value
-          /hidden | ''                                      | rules: {secret: true} | are secret
-          /wider  | grants: {CI: all}                       | ''                    |
+          /format | rules: {format: json}                 | ''                      | ''         | format or schema
+          /items  | rules: {format: json, match: 'q/*/*'} | ''                      | ''         | format or schema
+          /hidden | ''                                    | rules: {secret: true}   | ''         | are secret
+          /sup    | ''                                    | grants: {group:sup: []} | ''         | admits clients
+          /below  | ''                                    | ''                      | grants: {} | admits clients
           """)
-  void ruleThatBreaksAnUnchangedQueueIsRejected(
-      String root, String rootSections, String queueSections, @Nullable String error) {
-    apply(queueSetup(root, "", ""));
-    Object queue = state().find(ZPath.of(root + "/q"));
+  void fileThatBreaksItsUnchangedQueueIsRejectedEvenIfItRevokes(
+      String root, String rootRules, String queueSections, String belowDead, String error) {
+    String grants = "grants: {CI: all, group:sup: read, group:old: [%s]}, ";
+    apply(queueSetup(root, grants.formatted("read"), ""));
+    long before = state().zxid();
 
-    RawResponse response = post(CI, APPLY, queueSetup(root, rootSections, queueSections));
+    for (String old : List.of("read", "")) {
+      String yaml =
+          queueSetup(root, grants.formatted(old) + rootRules, queueSections)
+              + "%s/dead/x: {%s}".formatted(root, belowDead);
 
-    if (error == null) {
-      assertThat(texts(response.json().path("changes"), "section")).containsExactly("policy");
-    } else {
-      assertThat(response.text()).contains(error, "not-applied");
+      assertThat(post(CI, APPLY, yaml).text()).contains(error, "not-applied", "~1q\"");
     }
-    assertThat(state().find(ZPath.of(root + "/q"))).isEqualTo(queue);
+    assertThat(state().zxid()).isEqualTo(before);
   }
 
   @Test
-  void revocationOmitsTheRuleThatWouldBreakAQueue() {
-    apply(queueSetup("/json", "grants: {CI: all, group:old: read}", ""));
+  void storedMismatchOfAQueueIsAWarningAndHoldsUpNoRevocation() {
+    apply(queueSetup("/stuck", "grants: {CI: all, group:old: read}", ""));
+    operator.put("/rules?path=/stuck/q", "{\"secret\":true}");
+    Object queue = state().find(ZPath.of("/stuck/q"));
 
     JsonNode result =
-        accepted(CI, APPLY, queueSetup("/json", "grants: {CI: all}, rules: {format: json}", ""));
+        accepted(CI, APPLY, queueSetup("/stuck", "grants: {CI: all}", "rules: {secret: true}"));
 
-    assertThat(texts(result.path("omitted"), "section")).containsExactly("rules");
-    assertThat(texts(result.path("omitted"), "code")).containsExactly("INVALIDVALUE");
-    assertThat(as(CI).post("/queues/json/q", "{}").status()).isLessThan(300);
-    assertThat(grants("/json")).doesNotContain("old");
+    assertThat(warnings(result)).contains("the items of /stuck/q are secret");
+    assertThat(result.path("omitted")).isEmpty();
+    assertThat(grants("/stuck")).doesNotContain("old");
+    assertThat(state().find(ZPath.of("/stuck/q"))).isEqualTo(queue);
   }
 
   @Test
-  void revocationOnAQueueAloneReportsItsDeadLetterQueue() {
-    String grants = "grants: {CI: all, group:sup: read}";
-    apply(queueSetup("/sup", grants, ""));
+  void queueWithDefaultSettingsIsCheckedAgainstTheRules() {
+    String yaml = "/plain: {rules: {format: json}}\n/plain/q: {queue: {}}";
 
-    JsonNode result = accepted(CI, APPLY, queueSetup("/sup", grants, "grants: {group:sup: []}"));
-
-    assertThat(result.path("omitted").toString()).contains("/sup/dead admits clients");
-    assertThat(grants("/sup/q")).doesNotContain("sup");
+    assertThat(post(OPERATOR, APPLY, yaml).code()).isEqualTo("INVALIDVALUE");
   }
 
   @Test
@@ -286,21 +326,17 @@ class SetupHttpTest {
   }
 
   @Test
-  void deletedDeadLetterQueueIsLinkedAgain() {
+  void missingLinkOfADeadLetterQueueIsOnlyAWarning() {
     String yaml = queueSetup("/link", "", "") + "/link/dead:";
-    apply(yaml);
-    var linked = Objects.requireNonNull(state().find(ZPath.of("/link/dead"))).data();
+    assertThat(warnings(apply(yaml))).doesNotContain("not linked");
+    assertThat(warnings(apply(yaml))).doesNotContain("not linked");
+    operator.delete("/znodes/link/dead?recursive=true");
+    operator.put("/znodes/link/dead", "value");
 
-    for (boolean isRecreated : List.of(false, true)) {
-      operator.delete("/znodes/link/dead?recursive=true");
-      if (isRecreated) {
-        apply("/link/dead:");
-      }
+    JsonNode plan = accepted(OPERATOR, PLAN, yaml);
 
-      assertThat(apply(yaml).path("changes")).hasSize(isRecreated ? 1 : 0);
-      assertThat(Objects.requireNonNull(state().find(ZPath.of("/link/dead"))).data())
-          .isEqualTo(linked);
-    }
+    assertThat(plan.path("changes")).isEmpty();
+    assertThat(warnings(plan)).contains("/link/dead is not linked to /link/q");
   }
 
   @Test
@@ -447,6 +483,42 @@ class SetupHttpTest {
     assertThat(grants("/move")).doesNotContain("old");
   }
 
+  @Test
+  void schemaThatCannotMoveStaysBesideAFormat() {
+    String schema = "format: json, schema: {required: [a]}";
+    apply(
+        "/schema: {grants: {CI: all, group:old: read}, rules: [{format: json}, {match: cfg/*, %s}]}\n/schema/cfg:"
+            .formatted(schema));
+    restrict("/schema/cfg", "a");
+
+    accepted(
+        CI,
+        APPLY,
+        "/schema: {grants: {CI: all}, rules: {format: json}}\n/schema/cfg: {rules: {%s}}"
+            .formatted(schema));
+
+    assertThat(operator.put("/znodes/schema/cfg/x", "{}").status()).isEqualTo(422);
+    assertThat(grants("/schema")).doesNotContain("old");
+  }
+
+  @Test
+  void policyStaysIfThePolicyThatReplacesItIsOmitted() {
+    apply(
+        """
+        /nest: {grants: {CI: all}}
+        /nest/p: {grants: {group:old: read}}
+        /nest/p/web: {grants: {group:old: [], TEAM: read}}
+        """);
+    operator.put("/znodes/nest/p/v", "x");
+    operator.put("/znodes/nest/p/web/v", "x");
+
+    JsonNode result = accepted(CI, DELETE, "/nest: {grants: {CI: all, TEAM: read}}");
+
+    assertThat(as(TEAM).get("/znodes/nest/p/web/v").status()).isEqualTo(200);
+    assertThat(as(TEAM).get("/znodes/nest/p/v").status()).isEqualTo(403);
+    assertThat(texts(result.path("omitted"), "path")).containsExactly("/nest/p", "/nest/p/web");
+  }
+
   private static String grants(String path) {
     return state().policies().grantsAt(ZPath.of(path)).toString();
   }
@@ -503,8 +575,13 @@ class SetupHttpTest {
 
       assertThat(ci.post("/setup?" + PLAN, json("/t:")).json().path("warnings").toString())
           .doesNotContain("/h");
-      for (String dead : List.of("/h/value", "/h/missing")) {
+      server.http().as(OPERATOR).put("/rules?path=/h/json", "{\"format\":\"json\"}");
+      for (String dead : List.of("/h/value", "/h/missing", "/h/json")) {
         String queue = "{maxAttempts: 1, dead: " + dead + "}";
+        String revoking = "/t/q: {grants: {CI: [read, write, admin]}, queue: " + queue + "}";
+        assertThat(ci.post("/setup?" + PLAN, json(revoking)).json().path("warnings").toString())
+            .startsWith("[")
+            .doesNotContain("/h");
         assertThat(
                 List.of(
                     ci.put("/queues/t/q", json(queue)).text(),
@@ -693,8 +770,7 @@ class SetupHttpTest {
     assertThat(warnings(plan))
         .contains(
             "violate the rules of /warn/conf: 1, such as /warn/conf/a",
-            "does not create /warn/conf/b",
-            "no effect: ");
+            "does not create /warn/conf/b");
     assertThat(plan.path("omitted")).isEmpty();
     assertThat(plan.path("missingPaths")).isEmpty();
   }
