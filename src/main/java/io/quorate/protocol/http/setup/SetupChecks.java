@@ -25,6 +25,7 @@ import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -221,6 +222,7 @@ record SetupChecks(State state, HttpCaller caller) {
     return set.deadLetterQueue() instanceof ZPath dead
         && state.isAllowedAt(Acl.READ, caller.identities(), dead)
         && !(state.find(dead) instanceof Znode node
-            && set.queue().equals(ItemQueue.Config.of(dead, node, state.level()).sourceQueue()));
+            && Objects.equals(
+                set.queue(), ItemQueue.Config.of(dead, node, state.level()).sourceQueue()));
   }
 }
