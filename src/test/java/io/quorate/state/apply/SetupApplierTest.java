@@ -35,6 +35,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.IntStream;
@@ -227,7 +228,9 @@ class SetupApplierTest {
     }
     ApplySetup setup = Setups.of(SetupMode.REVOKING, changes);
 
-    apply(CI, setup.withholding(c -> c instanceof Command.OfRules && blocked.equals(c.path())));
+    apply(
+        CI,
+        setup.withholding(c -> c instanceof Command.OfRules && Objects.equals(c.path(), blocked)));
 
     for (ZPath path : PATHS) {
       assertThat(state.policies().grantsAt(path)).isEqualTo(target);
