@@ -21,6 +21,7 @@ install_conda() { # PROGRAM PACKAGE
 
 missing=()
 has chromium || has google-chrome || missing+=(chromium)
+has chromium-headless-shell || has google-chrome || missing+=(chromium-headless-shell) # Ubuntu has no such package
 has pk12util || missing+=(libnss3-tools)
 has ip || missing+=(iproute2)
 has setfacl || missing+=(acl)

@@ -38,6 +38,7 @@ final class AotInitialization implements ApplicationListener<ApplicationEnvironm
               "spring.backgroundpreinitializer.",
               "spring.lifecycle.",
               "spring.security.oauth2.resourceserver.jwt.", // see TokenDecoderConfiguration
+              "spring.web.resources.cache.",
               "management.endpoint.health.show-",
               "management.endpoints.web.base-path",
               "management.endpoints.web.path-mapping.",

@@ -35,6 +35,7 @@ class AotInitializationTest {
         "spring.config.additional-location",
         "spring.application.pid",
         "spring.security.oauth2.resourceserver.jwt.issuer-uri",
+        "spring.web.resources.cache.period",
         "server.tomcat.remoteip.remote-ip-header",
         "SPRING_SECURITY_OAUTH2_RESOURCESERVER_JWT_ISSUER_URI",
         "server.tomcat.max-connections",

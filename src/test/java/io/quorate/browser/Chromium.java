@@ -55,24 +55,32 @@ final class Chromium implements AutoCloseable {
     this.listener = listener;
   }
 
-  /** Starts a browser that keeps its profile and output under {@code dir}. */
+  /**
+   * Starts a browser that keeps its profile and output under {@code dir}. Chromium's headless shell
+   * needs less CPU time, so only a run with {@code quorate.campaigns} prefers the full browser.
+   */
   static Chromium start(Path dir) throws IOException, InterruptedException {
-    return launch(dir, Map.of());
+    Path program =
+        Prerequisite.findOnPath("chromium-headless-shell")
+            .filter(shell -> !Boolean.getBoolean("quorate.campaigns"))
+            .or(Prerequisite::findBrowser)
+            .orElseThrow();
+    return launch(program, dir, Map.of());
   }
 
   /** Starts a browser that trusts the client's CA and presents its certificate. */
   static Chromium startAs(Path dir, ClientIdentity client)
       throws IOException, InterruptedException {
     BrowserCertificates.install(client, dir, dir.resolve("profile"));
-    return launch(dir, Map.of("HOME", dir.toString()));
+    return launch(Prerequisite.findBrowser().orElseThrow(), dir, Map.of("HOME", dir.toString()));
   }
 
-  private static Chromium launch(Path dir, Map<String, String> environment)
+  private static Chromium launch(Path program, Path dir, Map<String, String> environment)
       throws IOException, InterruptedException {
     Path profile = dir.resolve("profile");
     ProcessBuilder builder =
         new ProcessBuilder(
-                Prerequisite.findBrowser().orElseThrow().toString(),
+                program.toString(),
                 "--headless",
                 "--no-sandbox",
                 "--disable-gpu",

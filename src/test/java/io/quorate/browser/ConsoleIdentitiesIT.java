@@ -24,7 +24,7 @@ class ConsoleIdentitiesIT extends ConsoleActionTestBase {
   /** The shared member has only default operators, whose responses have no hashes of authors. */
   @BeforeAll
   static void startMemberWithAnOperator(@TempDir Path dir) throws InterruptedException {
-    List<String> options = List.of("--quorate.operators=digest:alice:" + HASH);
+    List<String> options = List.of(CACHE_STATIC_FILES, "--quorate.operators=digest:alice:" + HASH);
     member =
         MemberProcess.start(dir.resolve("data"), MemberProcess.freePort(), options).awaitReady();
     open("#query");

@@ -30,6 +30,12 @@ import org.springframework.util.FileSystemUtils;
 @ExtendWith(ConsoleTestBase.SharedFixtureExtension.class)
 @Requires(Prerequisite.BROWSER)
 abstract class ConsoleTestBase {
+  /**
+   * For a member that serves many page loads. By default, each load revalidates every module of the
+   * console, which takes most of a test's CPU time.
+   */
+  static final String CACHE_STATIC_FILES = "--spring.web.resources.cache.period=1h";
+
   private static final HttpClient CLIENT = HttpClient.newHttpClient();
 
   static MemberProcess member;
@@ -61,7 +67,7 @@ abstract class ConsoleTestBase {
         var fixture = new Fixture(Files.createTempDirectory("quorate-console"));
         openBrowser = Chromium.start(fixture.dir);
         dataDir = fixture.dir.resolve("data");
-        openMember = MemberProcess.start(dataDir, MemberProcess.freePort(), List.of()).awaitReady();
+        openMember = startOpenMember(MemberProcess.freePort());
         useOpenMember();
         createSharedZnodes();
         return fixture;
@@ -76,6 +82,10 @@ abstract class ConsoleTestBase {
       openBrowser.close();
       FileSystemUtils.deleteRecursively(dir);
     }
+  }
+
+  private static MemberProcess startOpenMember(int port) throws InterruptedException {
+    return MemberProcess.start(dataDir, port, List.of(CACHE_STATIC_FILES)).awaitReady();
   }
 
   static void useOpenMember() {
@@ -111,7 +121,7 @@ abstract class ConsoleTestBase {
     member.kill();
     action.run();
     if (secure == null) {
-      openMember = MemberProcess.start(dataDir, port, List.of()).awaitReady();
+      openMember = startOpenMember(port);
       member = openMember;
     } else {
       member = secure.cluster().start(1).awaitReady();

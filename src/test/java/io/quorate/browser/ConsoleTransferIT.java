@@ -30,7 +30,9 @@ class ConsoleTransferIT extends ConsoleTestBase {
   /** The cases leave large and undeletable znodes, which the shared member must not have. */
   @BeforeAll
   static void startOwnMember(@TempDir Path home) throws Exception {
-    member = MemberProcess.start(home.resolve("data"), MemberProcess.freePort(), List.of());
+    member =
+        MemberProcess.start(
+            home.resolve("data"), MemberProcess.freePort(), List.of(CACHE_STATIC_FILES));
     browser.open(member.awaitReady().uri("/#/"));
     browser.await("document.querySelector('#node').dataset.path === '/'");
   }

@@ -80,7 +80,8 @@ record SecureConsole(Path dir, SecureCluster cluster, Chromium browser) implemen
   private static SecureConsole start() {
     try {
       Path dir = Files.createTempDirectory("quorate-secure-console");
-      SecureCluster cluster = SecureCluster.start(dir, 1, List.of(), CLIENT);
+      SecureCluster cluster =
+          SecureCluster.start(dir, 1, List.of(ConsoleTestBase.CACHE_STATIC_FILES), CLIENT);
       try {
         Path home = dir.resolve("browser");
         return new SecureConsole(dir, cluster, Chromium.startAs(home, cluster.client(CLIENT)));

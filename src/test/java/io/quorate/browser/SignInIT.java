@@ -97,6 +97,7 @@ class SignInIT {
             dir.resolve("data"),
             MemberProcess.freePort(),
             List.of(
+                ConsoleTestBase.CACHE_STATIC_FILES,
                 JWT + "issuer-uri=" + issuer,
                 JWT + "audiences=quorate",
                 "--quorate.login.client-id=quorate",

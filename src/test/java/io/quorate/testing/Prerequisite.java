@@ -80,7 +80,12 @@ public enum Prerequisite {
 
   /** Returns the executable that satisfies {@link #BROWSER}. */
   public static Optional<Path> findBrowser() {
-    return Stream.of("chromium", "chromium-browser", "google-chrome", "chrome")
+    return findOnPath("chromium", "chromium-browser", "google-chrome", "chrome");
+  }
+
+  /** Returns the first of these programs that is on the PATH. */
+  public static Optional<Path> findOnPath(String... names) {
+    return Stream.of(names)
         .flatMap(
             name ->
                 Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))

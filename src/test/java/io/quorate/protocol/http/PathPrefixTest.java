@@ -7,6 +7,7 @@ import io.quorate.testing.TestWebSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -64,6 +65,17 @@ class PathPrefixTest {
     assertThat(session.header("Location")).startsWith("/quorate/sessions/0x");
     assertThat(rejected.code()).isEqualTo("NONODE");
     assertThat(rejected.json().path("instance").asString()).isEqualTo("/quorate/znodes/none");
+  }
+
+  /** Otherwise a page could mix the files of two releases. */
+  @ParameterizedTest
+  @CsvSource({"context", "proxy"})
+  void browserMustRevalidateTheConsole(String mode) {
+    for (String path : List.of("/quorate/", "/quorate/console.js", "/quorate/console/dom.js")) {
+      assertThat(send(mode, "GET", path, "").header("Cache-Control"))
+          .as(path)
+          .isEqualTo("no-cache");
+    }
   }
 
   @ParameterizedTest
