@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.cluster.SecureCluster;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
@@ -24,6 +27,12 @@ final class LibraryLoad {
     void run() throws Exception;
   }
 
+  /** Rounds without a pause would take most of the CPU time from a member that starts. */
+  private static final Duration PAUSE = Duration.ofSeconds(2);
+
+  private static final int BURST_ROUNDS = 4;
+
+  private final Semaphore skippedPauses = new Semaphore(0);
   private final SecureCluster cluster;
   private final Map<String, Path> programs;
   private final String root;
@@ -44,7 +53,15 @@ final class LibraryLoad {
     this.directory = directory;
   }
 
-  /** Runs one round before the procedure, as many as fit beside it, and one after it. */
+  /**
+   * Has the next rounds run without a pause, so that the procedure's next step meets requests in
+   * flight. Only this method is thread-safe.
+   */
+  void startBurst() {
+    skippedPauses.release(BURST_ROUNDS);
+  }
+
+  /** Runs one round before the procedure, paced rounds beside it, and one after it. */
   void runDuring(Procedure procedure) throws Exception {
     try (var executor = Executors.newSingleThreadExecutor()) {
       startPlayers();
@@ -61,7 +78,7 @@ final class LibraryLoad {
               });
       while (!running.isDone()) {
         runRound();
-        Thread.sleep(100);
+        boolean unused = skippedPauses.tryAcquire(PAUSE.toMillis(), TimeUnit.MILLISECONDS);
       }
       running.get();
       runRound();

@@ -44,6 +44,9 @@ class ReleasedLibrariesCheck {
   /** Selects scenarios by the end of their name. */
   private static final String SELECTED_SCENARIO = System.getProperty("quorate.scenario", "");
 
+  private static final boolean PLAYS_ALL_SCENARIOS =
+      Boolean.getBoolean("quorate.allScenarios") || !SELECTED_SCENARIO.isEmpty();
+
   /** The child of the root that holds the results of the loads. */
   private static final String LOADS = "loads";
 
@@ -123,6 +126,7 @@ class ReleasedLibrariesCheck {
 
     finalizationLoad.runDuring(
         () -> {
+          finalizationLoad.startBurst();
           await()
               .until(
                   () -> cluster.send(1, "POST", "/cluster/upgrade", "").statusCode(),
@@ -140,13 +144,13 @@ class ReleasedLibrariesCheck {
   @TestFactory
   @Order(4)
   Stream<DynamicTest> scenariosPassAfterFinalization() throws Exception {
-    return playReleasedScenarios("finalized", scenario -> true);
+    return playReleasedScenarios("finalized", ReleasedLibrariesCheck::playsAfterFinalization);
   }
 
   @TestFactory
   @Order(5)
   Stream<DynamicTest> eachDeliberateBreakOccurred() {
-    return SELECTED_SCENARIO.isEmpty()
+    return PLAYS_ALL_SCENARIOS && SELECTED_SCENARIO.isEmpty()
         ? Stream.of(
             DynamicTest.dynamicTest(
                 "exceptions.toml",
@@ -164,6 +168,7 @@ class ReleasedLibrariesCheck {
     int leader = cluster.leader();
     for (int i = 1; i <= cluster.size(); i++) {
       int id = (leader + i - 1) % cluster.size() + 1;
+      upgradeLoad.startBurst();
       cluster.member(id).terminate(Waits.TIMEOUT);
       cluster.start(id).awaitReady();
       assertThat(formatLevel(id)).isEqualTo(releasedLevel);
@@ -186,9 +191,18 @@ class ReleasedLibrariesCheck {
 
   /** All scenarios take minutes, so only the weekly run has them before the finalization too. */
   private static boolean playsAtTheReleasedLevel(Scenario scenario) {
-    return Boolean.getBoolean("quorate.allScenarios")
+    return PLAYS_ALL_SCENARIOS
         ? usesSharedCluster(scenario)
         : ClientsIT.BASIC_SCENARIOS.contains(scenario.name());
+  }
+
+  /**
+   * The load takes the release's libraries through restarts, and {@link SecureClientsIT} plays all
+   * scenarios against this build. Only the weekly run repeats the costly ones with the release.
+   */
+  private static boolean playsAfterFinalization(Scenario scenario) {
+    return PLAYS_ALL_SCENARIOS
+        || (!scenario.hasMemberFault() && scenario.network().equals(PlayerProxy.Network.DIRECT));
   }
 
   /** A scenario with a partition starts a finalized cluster of this build. */
