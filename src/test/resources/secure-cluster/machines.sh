@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Simulates the machines of docs/operating/secure-cluster.md. Each is a network namespace and a directory, in which
-# the Debian package's launcher runs. Needs WORK, DEBIAN (deploy/debian), JAVA and JAR, and for each host a file
-# $WORK/HOST/enter with the command prefix of its namespace.
+# the Debian package's launcher runs. Needs WORK, DEBIAN (deploy/debian), JAVA_HOME, PROGRAM (the words that start
+# Quorate), and for each host a file $WORK/HOST/enter with the command prefix of its namespace.
 
 scp() {
   local target=${*: -1}
@@ -60,7 +60,8 @@ systemctl() {
 mkdir "$WORK/bin" "$WORK/archive"
 cat >"$WORK/bin/quorate" <<END
 #!/bin/sh
-exec "$JAVA" -Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData -jar "$JAR" "\$@"
+export JAVA_HOME="$JAVA_HOME" QUORATE_JAVA_OPTIONS='-Xmx256m -XX:TieredStopAtLevel=1 -XX:-UsePerfData'
+exec $PROGRAM "\$@"
 END
 cat >"$WORK/bin/java" <<END
 #!/bin/sh

@@ -2,6 +2,7 @@ package io.quorate.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quorate.testing.MemberProcess;
 import io.quorate.testing.Prerequisite;
 import io.quorate.testing.Requires;
 import java.io.IOException;
@@ -141,8 +142,8 @@ class SecureClusterPageIT {
     environment.put("HOME", work.toString());
     environment.put("WORK", work.toString());
     environment.put("DEBIAN", absolute("deploy/debian"));
-    environment.put("JAVA", System.getProperty("java.home") + "/bin/java");
-    environment.put("JAR", absolute(System.getProperty("quorate.jar", "target/quorate.jar")));
+    environment.put("JAVA_HOME", System.getProperty("java.home"));
+    environment.put("PROGRAM", MemberProcess.program());
     return builder.start();
   }
 
