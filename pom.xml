@@ -665,6 +665,8 @@
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
+          <!-- ClientsIT, the longest, starts early. The browser tests end long before a test creates network namespaces:
+               Chromium aborts its requests when the host's interfaces change. -->
           <runOrder>alphabetical</runOrder>
           <forkedProcessTimeoutInSeconds>3600</forkedProcessTimeoutInSeconds>
           <environmentVariables>
@@ -1134,10 +1136,6 @@
           </plugin>
           <plugin>
             <artifactId>maven-failsafe-plugin</artifactId>
-            <!-- ClientsIT takes longest by far, so it must start early. -->
-            <configuration>
-              <runOrder>reversealphabetical</runOrder>
-            </configuration>
             <executions>
               <execution>
                 <id>exclusive</id>
