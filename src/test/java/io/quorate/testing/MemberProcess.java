@@ -131,6 +131,9 @@ public final class MemberProcess implements AutoCloseable {
             "-XX:+UnlockDiagnosticVMOptions",
             "-XX:-BytecodeVerificationRemote",
             "-XX:+UseSerialGC",
+            "-XX:+IgnoreUnrecognizedVMOptions", // only Linux knows the next option
+            "-XX:+UseTransparentHugePages",
+            "-Xlog:pagesize=off",
             "-Xms256m",
             "-XX:MetaspaceSize=128m"));
     program.addAll(List.of("-jar", Releases.directory(release).resolve("quorate.jar").toString()));
@@ -234,12 +237,11 @@ public final class MemberProcess implements AutoCloseable {
   }
 
   /**
-   * Limits the JIT to C1, which halves the CPU time of a start, and keeps it from most code that
-   * only a start runs. These tests do not measure speed.
+   * Limits the JIT to C1, which halves the CPU time of a start. These tests do not measure speed.
    */
   private static List<String> jvmOptions(List<String> options) {
     return Stream.concat(
-            Stream.of("-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=4"),
+            Stream.of("-Xmx512m", "-XX:TieredStopAtLevel=1"),
             options.stream().filter(MemberProcess::isJvmOption))
         .toList();
   }

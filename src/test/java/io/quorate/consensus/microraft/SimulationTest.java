@@ -3,7 +3,9 @@ package io.quorate.consensus.microraft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.Seeds;
+import io.quorate.testing.ChildJvm;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -49,21 +51,17 @@ class SimulationTest {
   @Tag("campaign")
   void seedsGiveTheSameTraceInAnotherJvm() throws Exception {
     var runner = new SimulationRunner(errorAppender, dir);
-    for (long seed = 1; seed <= 12; seed++) {
+    int seeds = Seeds.scaled(12, 4);
+    for (long seed = 1; seed <= seeds; seed++) {
       runner.run(seed, SimulationRunner.STEPS);
     }
     Path output = dir.resolve("output");
+    List<String> command =
+        ChildJvm.command(SimulationRunner.class, "-Dquorate.first=1", "-Dquorate.seeds=" + seeds);
+    command.add(dir.toString());
 
     Process other =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-Dquorate.first=1",
-                "-Dquorate.seeds=12",
-                "-cp",
-                System.getProperty("java.class.path"),
-                SimulationRunner.class.getName(),
-                dir.toString())
+        new ProcessBuilder(command)
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
             .start();
