@@ -18,6 +18,7 @@ import io.quorate.state.rules.Usage;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -30,6 +31,9 @@ final class RuleApplier {
 
   private final CommandContext context;
   private final StateDraft draft;
+
+  /** The changes of a setup may share hundreds of enclosing rules. */
+  private final Map<RuleScope, Boolean> mayAdministerByScope = new LinkedHashMap<>();
 
   RuleApplier(CommandContext context, StateDraft draft) {
     this.context = context;
@@ -160,7 +164,8 @@ final class RuleApplier {
     if (maxKeptBytes(changed.at(set.scope())) < maxKeptBytes(draft.rules.at(set.scope()))
         && set.scope() instanceof RuleScope.Subtree(ZPath root)) {
       for (RuleSet keeping : draft.rules.keepingSets(root)) {
-        if (authorize(keeping.scope()) != null) {
+        if (!mayAdministerByScope.computeIfAbsent(
+            keeping.scope(), scope -> authorize(scope) == null)) {
           return Rejected.of(
               ErrorCode.NOAUTH,
               root,
