@@ -31,8 +31,8 @@ final class SetupApplier {
   /** The {@link WorkBudget} cost of a part that can be rolled back alone. */
   private static final int UNITS_PER_PART = 32;
 
-  /** The schemes whose identities several clients may have, the narrower first. */
-  private static final List<String> SHARED_SCHEMES = List.of("ip", "group");
+  /** The schemes that can name one client. The later an entry, the fewer clients share an ID. */
+  private static final List<String> SCHEMES = List.of("ip", "x509", "sasl", "digest", "jwt");
 
   private final CommandContext context;
   private final StateDraft draft;
@@ -81,8 +81,8 @@ final class SetupApplier {
   private Outcome applyChanges(State before) {
     Policies target = before.policies().withAll(setup.policies());
     for (Command.OfPolicy change : setup.policies()) {
-      if (grantsMore(target, draft.policies, change.path())
-          && !before.isAllowedAt(Acl.ADMIN, context.author().identities(), change.path())) {
+      if (!before.isAllowedAt(Acl.ADMIN, context.author().identities(), change.path())
+          && grantsMore(target, draft.policies, change.path())) {
         omitted.put(change, Rejections.noAuth(change.path(), "administer"));
       }
     }
@@ -108,11 +108,12 @@ final class SetupApplier {
 
   /** The removal of a policy relies on the policy above, so it is omitted if that falls short. */
   private Outcome applyPolicies(Policies target) {
-    Policies partial =
-        isAnyOmitted(setup.policies()) ? draft.policies.withAll(policyChanges(target)) : target;
-    for (Command.OfPolicy change : setup.policies()) {
-      if (change instanceof Command.RemovePolicy && grantsMore(target, partial, change.path())) {
-        omitted.putIfAbsent(change, Command.ApplySetup.OMITTED_WITH_OTHERS);
+    if (isAnyOmitted(setup.policies())) {
+      Policies partial = draft.policies.withAll(policyChanges(target));
+      for (Command.OfPolicy change : setup.policies()) {
+        if (change instanceof Command.RemovePolicy && grantsMore(target, partial, change.path())) {
+          omitted.putIfAbsent(change, Command.ApplySetup.OMITTED_WITH_OTHERS);
+        }
       }
     }
     return new PolicyApplier(context, draft).applyAll(policyChanges(target));
@@ -153,7 +154,7 @@ final class SetupApplier {
       return common;
     }
     Identity own =
-        Collections.min(author, Comparator.comparing(who -> SHARED_SCHEMES.indexOf(who.scheme())));
+        Collections.max(author, Comparator.comparing(who -> SCHEMES.indexOf(who.scheme())));
     var entries = new ArrayList<>(common.entries());
     entries.add(new Acl.Entry(missing, own.scheme(), own.id()));
     return new Acl(entries);

@@ -27,7 +27,9 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
+import io.quorate.testing.CpuTime;
 import io.quorate.testing.Setups;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -237,6 +239,49 @@ class SetupApplierTest {
       assertThat(requireNonNull(state.rules().at(new RuleScope.Subtree(path))).quota().maxCount())
           .isEqualTo(path.isWithin(blocked.parent()) ? 100 : 200);
     }
+  }
+
+  @Test
+  void omittedPolicyKeepsTheAuthorByItsTokenAndNotByASharedCertificate() {
+    List<Identity> identities =
+        List.of(
+            new Identity("ip", "10.0.0.1"),
+            new Identity("x509", "CN=runner"),
+            new Identity("jwt", "ci"),
+            new Identity("group", "platform"));
+    var author = new Author(0, Author.ANY_GENERATION, identities);
+    var token = new Acl.Entry(Acl.ALL, "jwt", "ci");
+    ZPath vault = ZPath.of("/a/a");
+    var byGroup = new Acl(List.of(new Acl.Entry(Acl.ALL, "group", "platform")));
+    apply(author, new Command.SetPolicy(vault.parent(), byGroup));
+    apply(
+        author, new Command.SetPolicy(vault, new Acl(List.of(token, grant(Acl.READ, "CN=shop")))));
+    ApplySetup setup = Setups.of(SetupMode.REVOKING, List.of(new Command.RemovePolicy(vault)));
+
+    apply(author, setup.withholding(change -> true));
+
+    assertThat(state.policies().grantsAt(vault).entries())
+        .contains(token)
+        .noneMatch(entry -> entry.scheme().equals("x509"));
+  }
+
+  @Test
+  void enclosingRulesAreAuthorizedOncePerSetup() {
+    ZPath deepest = ZPath.of("/t");
+    for (int depth = 0; depth < 498; depth++) {
+      deepest = deepest.child("a");
+      apply(CI, setRules(deepest, KEEP));
+    }
+    var changes = new ArrayList<Command>();
+    for (int leaf = 0; leaf < 500; leaf++) {
+      changes.add(setRules(deepest.child("" + leaf), Rule.of(Quota.NONE).withMaxKeptBytes(1_000)));
+    }
+
+    CpuTime cpuTime = CpuTime.start();
+    apply(CI, Setups.of(SetupMode.REVOKING, changes));
+
+    assertThat(cpuTime.ofBusiestThread()).isLessThan(Duration.ofSeconds(10));
+    assertThat(state.rules().count()).isEqualTo(998);
   }
 
   @Test
