@@ -21,7 +21,6 @@ install_conda() { # PROGRAM PACKAGE
 
 missing=()
 has chromium || has google-chrome || missing+=(chromium)
-has chromium-headless-shell || has google-chrome || missing+=(chromium-headless-shell) # Ubuntu has no such package
 has pk12util || missing+=(libnss3-tools)
 has ip || missing+=(iproute2)
 has setfacl || missing+=(acl)
@@ -30,6 +29,8 @@ has cc || missing+=(gcc libc6-dev)
 for program in curl git openssl shellcheck; do has "$program" || missing+=("$program"); done
 python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3-venv)
 [ "${#missing[@]}" = 0 ] || install_debian "${missing[@]}"
+# Only saves time, and Ubuntu has no such package.
+has chromium-headless-shell || has google-chrome || install_debian chromium-headless-shell || true
 
 (. tools/lib/find-jdk.sh) 2>/dev/null || install_conda java 'openjdk=25'
 { has npm && [[ $(node --version) =~ ^v([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge 20 ]; } || install_conda node 'nodejs>=20'
