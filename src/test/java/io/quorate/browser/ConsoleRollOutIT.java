@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.backup.BackupFile;
+import io.quorate.testing.MemberProcess;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpRequest;
@@ -11,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
+import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -154,14 +156,26 @@ class ConsoleRollOutIT extends ConsoleTestBase {
     assertThat(setHistoryLimit(100_000)).isEqualTo(200);
   }
 
+  /** On the shared member, the private znodes of other tests deny a default operator's backup. */
   @Test
-  void backupButtonDownloadsValidBackup() throws Exception {
+  void backupButtonDownloadsValidBackup(@TempDir Path home) throws Exception {
     browser.setDownloadDirectory(folder);
-    open("#cluster");
+    try (MemberProcess own =
+        MemberProcess.start(home.resolve("data"), MemberProcess.freePort(), List.of())) {
+      var write = HttpRequest.newBuilder(own.awaitReady().uri("/znodes/saved"));
+      send(write.PUT(HttpRequest.BodyPublishers.noBody()));
+      browser.open(own.uri("/#cluster"));
 
-    browser.click("#backup");
+      browser.click("#backup");
 
-    browser.await("document.querySelector('#notices').textContent.includes('Backup downloaded: ')");
+      browser.await(
+          "document.querySelector('#notices').textContent.includes('Backup downloaded: ')");
+      assertBackupIsSaved();
+      open("#query"); // the old page would log connection errors
+    }
+  }
+
+  private void assertBackupIsSaved() throws IOException {
     Path saved =
         await()
             .until(
