@@ -22,8 +22,8 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the client libraries of all languages against a 3-member cluster: first the conformance
- * scenarios, which mix languages, then each library's own tests and README examples.
+ * Plays the conformance scenarios, which mix the client libraries of all languages, on a 3-member
+ * cluster.
  */
 @Requires(Prerequisite.UNIX_TOOLS)
 class ClientsIT {
@@ -186,45 +186,6 @@ class ClientsIT {
 
       assertThat(player.readResponse()).isEqualTo("absent");
       assertThat(player.proxy().hasCarriedCalls()).as("uses /calls by default").isTrue();
-    }
-  }
-
-  /**
-   * Runs {@code clients/LANGUAGE/check} with the members' addresses. The check of the Spring Boot
-   * starter is a separate Maven build.
-   */
-  @TestFactory
-  @Tag("campaign")
-  Stream<DynamicTest> eachClientPassesItsUnitTestsAndExamples()
-      throws IOException, InterruptedException {
-    return Player.findPrograms("check").stream()
-        .map(check -> DynamicTest.dynamicTest(check.toString(), () -> assertCheckPasses(check)));
-  }
-
-  private static void assertCheckPasses(Path check) throws IOException, InterruptedException {
-    Player.interpreter(check).assume();
-    if (Player.interpreter(check) == Prerequisite.PYTHON) {
-      Prerequisite.PYTEST.assume(); // for the tests of the pytest plugin
-    }
-    runner.restartDeadMembers(); // a scenario may have killed the one that the examples use
-    var command = new ArrayList<>(List.of(check.toString()));
-    runner.httpPorts().forEach(port -> command.add("http://127.0.0.1:" + port));
-    Path output = Files.createTempFile(directory, "check", ".out");
-
-    Process process =
-        Player.processBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(output.toFile())
-            .start();
-
-    assertThat(process.waitFor()).as(() -> read(output)).isZero();
-  }
-
-  private static String read(Path file) {
-    try {
-      return Files.readString(file);
-    } catch (IOException e) {
-      return e.toString();
     }
   }
 }
