@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests archiving to an S3-compatible object store that runs as a separate process. */
 @Tag("campaign")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-class S3BucketIT {
+abstract class BucketTestBase {
   private static final long MAX_PENDING_BYTES = 64 << 20;
   private static final String BUCKET_URL = "s3://" + ObjectStoreServer.BUCKET + "/";
   private static final Map<String, String> PROPERTIES =
@@ -56,9 +56,7 @@ class S3BucketIT {
 
   private final HttpClient client = HttpClient.newHttpClient();
 
-  ObjectStoreServer startStore(Path directory) throws Exception {
-    return ObjectStoreServer.startMock(directory);
-  }
+  abstract ObjectStoreServer startStore(Path directory) throws Exception;
 
   @BeforeAll
   void start() throws Exception {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 /** Runs the bucket tests against a real server, which checks signatures and lists differently. */
 @Tag("campaign")
 @Requires(Prerequisite.MINIO)
-class MinioIT extends S3BucketIT {
+class MinioIT extends BucketTestBase {
   @Override
   ObjectStoreServer startStore(Path directory) throws Exception {
     return ObjectStoreServer.startMinio(directory);
