@@ -665,8 +665,6 @@
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- ClientsIT, the longest, starts early. The browser tests end long before a test creates network namespaces:
-               Chromium aborts its requests when the host's interfaces change. -->
           <runOrder>alphabetical</runOrder>
           <forkedProcessTimeoutInSeconds>3600</forkedProcessTimeoutInSeconds>
           <environmentVariables>
@@ -1136,9 +1134,15 @@
           </plugin>
           <plugin>
             <artifactId>maven-failsafe-plugin</artifactId>
+            <!-- LibraryChecksIT, the longest, starts early. The browsers, which run until their JVM exits, start late. -->
+            <configuration>
+              <runOrder>reversealphabetical</runOrder>
+            </configuration>
             <executions>
               <execution>
                 <id>exclusive</id>
+                <!-- A stage of its own runs it. -->
+                <phase>none</phase>
                 <configuration>
                   <excludedGroups>!exclusive,scheduled</excludedGroups>
                 </configuration>

@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [campaigns, simulation, mutants, faults, soak, drill, crashes, hostile, migration, jdk21]
+        suite: [campaigns, simulation, mutants, faults, soak, drill, crashes, hostile, fleet, migration, jdk21]
     steps:
       - uses: actions/checkout@v5
         with:

@@ -32,7 +32,8 @@ from member import REPOSITORY, running
 
 # The parts that share an open member, in their order.
 OPEN_PARTS = {"cli": cli_commands.record, "generated": generated_clients.record, "requests": http_requests.record}
-PHASES = ("release", *breaks.PHASES)
+NEW_PHASES = os.environ.get("UPGRADE_PHASES", "").split() or list(breaks.PHASES)
+PHASES = ("release", *NEW_PHASES)
 
 # The results of one phase, by part and case.
 Results = dict[str, dict[str, Any]]
@@ -59,8 +60,9 @@ def main(release: Path, jar: Path, output: Path, parts: list[str]) -> bool:
             level = run_timed("preparation", prepare, release, output, parts)
             runs = {p: pool.submit(run_timed, p, record, release, jar, output / p, parts, level) for p in PHASES}
             results = {phase: run.result() for phase, run in runs.items()}
-    for phase, cases in closed.result().items() if closed else ():
-        results[phase]["closed"] = cases
+    if closed:
+        for phase in PHASES:
+            results[phase]["closed"] = closed.result()[phase]
     (output / "results.json").write_text(json.dumps(results))
     passed = evaluate(release, results, output, parts)
     if spring:
@@ -76,7 +78,7 @@ def prepare(release: Path, output: Path, parts: list[str]) -> int:
         old.require("PUT", "/znodes/written-by-release", "1")
         level = old.level()
         cli_commands.prepare(release, old)
-    for phase in breaks.PHASES:  # all members start from the same files
+    for phase in NEW_PHASES:  # all members start from the same files
         shutil.copytree(output / "release", output / phase)
     return level
 
@@ -115,7 +117,8 @@ def evaluate(release: Path, results: dict[str, Results], output: Path, parts: li
         planted_changes.check_comparison(old, "requests" in complete_parts),
         planted_changes.check_exceptions(),
     ]
-    verdict = report.evaluate(found, breaks.load(), complete_parts)
+    exemptions = [exemption for exemption in breaks.load() if exemption.phase in ("", *NEW_PHASES)]
+    verdict = report.evaluate(found, exemptions, complete_parts)
     report.show(verdict)
     print(f"cases={len(old)}, differences={len(found)}, unexpected={len(verdict.unexpected)}, details={details}")
     return verdict.passes and all(checks)
@@ -124,7 +127,7 @@ def evaluate(release: Path, results: dict[str, Results], output: Path, parts: li
 def compare(results: dict[str, Results]) -> Iterator[Difference]:
     for part, cases in results["release"].items():
         for case, old in cases.items():
-            for phase in breaks.PHASES:
+            for phase in NEW_PHASES:
                 for text in dict.fromkeys(differences(case, old, results[phase][part][case])):
                     yield Difference(part, phase, case, text)
 

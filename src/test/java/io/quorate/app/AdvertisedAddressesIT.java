@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Members replicate on 127.0.0.3, which only Linux has, and serve clients on 127.0.0.1. */
 @Requires(Prerequisite.LINUX)
 @Tag("campaign")
+@Tag("scheduled")
 class AdvertisedAddressesIT {
   private final int[] peerPorts = MemberProcess.freePorts(2);
   private final int[] etcdPorts = MemberProcess.freePorts(2);

@@ -28,6 +28,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Starts members from translated etcd flags, and monitors them as an etcd cluster. */
 @Tag("campaign")
+@Tag("scheduled")
 class EtcdOperationsIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 

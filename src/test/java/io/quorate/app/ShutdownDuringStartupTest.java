@@ -27,6 +27,7 @@ import org.springframework.core.PriorityOrdered;
 
 /** Pauses a member's startup at one phase, and resumes it once the shutdown cannot advance. */
 @Tag("campaign")
+@Tag("scheduled")
 @Requires(Prerequisite.UNIX_TOOLS)
 class ShutdownDuringStartupTest {
   private static final String PAUSED = "startup paused";

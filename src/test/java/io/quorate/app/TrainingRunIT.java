@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("campaign")
+@Tag("scheduled")
 class TrainingRunIT {
   @Test
   void trainingClientsSucceedOnFollowerAndLeader(@TempDir Path directory) throws IOException {

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a save while the cluster elects a new leader. */
 @Tag("campaign")
+@Tag("scheduled")
 class ConsoleFailoverIT extends ConsoleActionTestBase {
   @Test
   void saveDuringAnElectionIsWrittenOnceAndLosesNoTyping(@TempDir Path dir) throws Exception {

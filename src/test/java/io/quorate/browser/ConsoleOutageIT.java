@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests what the console shows and does while its member does not respond. */
 @Tag("campaign")
+@Tag("scheduled")
 class ConsoleOutageIT extends ConsoleActionTestBase {
   private static final String BANNER = "document.querySelector('#other-members:not([hidden])')";
 

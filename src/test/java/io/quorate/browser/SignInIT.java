@@ -222,6 +222,7 @@ class SignInIT {
   }
 
   @Test
+  @Tag("scheduled")
   @Tag("exclusive") // a starting JVM must send its first request before its token expires
   void watchLockAndDraftOutlastThreeTokensAndAnOutageUntilRevocation() throws Exception {
     Child login = beginCliSignIn("login");

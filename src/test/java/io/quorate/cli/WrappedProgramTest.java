@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares what a program observes with and without a wrapper, through the real launchers. */
 @Tag("campaign")
+@Tag("scheduled")
 @Requires({Prerequisite.LINUX, Prerequisite.UNIX_TOOLS, Prerequisite.C_COMPILER})
 class WrappedProgramTest extends CliTestBase {
   /** The subtree's variable, and the differences that the manual lists. */

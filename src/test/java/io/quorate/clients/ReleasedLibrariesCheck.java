@@ -189,20 +189,16 @@ class ReleasedLibrariesCheck {
     assertThat(response.statusCode()).as(response::body).isEqualTo(403);
   }
 
-  /** All scenarios take minutes, so only the weekly run has them before the finalization too. */
+  /** All scenarios take minutes, so only the weekly run has them. */
   private static boolean playsAtTheReleasedLevel(Scenario scenario) {
     return PLAYS_ALL_SCENARIOS
         ? usesSharedCluster(scenario)
         : ClientsIT.BASIC_SCENARIOS.contains(scenario.name());
   }
 
-  /**
-   * The load takes the release's libraries through restarts, and {@link SecureClientsIT} plays all
-   * scenarios against this build. Only the weekly run repeats the costly ones with the release.
-   */
+  /** {@link SecureClientsIT} plays all scenarios on each push, with this build's libraries. */
   private static boolean playsAfterFinalization(Scenario scenario) {
-    return PLAYS_ALL_SCENARIOS
-        || (!scenario.hasMemberFault() && scenario.network().equals(PlayerProxy.Network.DIRECT));
+    return PLAYS_ALL_SCENARIOS || ClientsIT.BASIC_SCENARIOS.contains(scenario.name());
   }
 
   /** A scenario with a partition starts a finalized cluster of this build. */

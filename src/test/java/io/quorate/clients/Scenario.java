@@ -89,11 +89,6 @@ record Scenario(
     return hasFault("partition");
   }
 
-  /** Whether a member is killed, paused or partitioned. */
-  boolean hasMemberFault() {
-    return hasFault("kill") || hasFault("freeze") || hasPartition();
-  }
-
   /** Whether the players' proxies must read or change HTTP messages. */
   boolean inspectsHttp() {
     return network.hasIngress()

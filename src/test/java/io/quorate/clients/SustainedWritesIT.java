@@ -77,6 +77,7 @@ class SustainedWritesIT {
 
   @Test
   @Tag("campaign")
+  @Tag("scheduled")
   void transactionsWritePastTheDefaultCapacityInBytes() throws Exception {
     setMaxKeys(ClusterSettings.DEFAULT.maxKeys());
     // A result includes its paths. More or longer ones would make it too large for a key.

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code --allow-wider-access}, unless it gives a client new access.
  */
 @Tag("campaign")
+@Tag("scheduled")
 class EverydayJobsIT {
   private static final String READ_AND_WRITE = ":create,read,write,delete";
 

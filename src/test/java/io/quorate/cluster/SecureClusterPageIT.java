@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * teams.md} run on the same cluster, after its first service.
  */
 @Tag("campaign")
+@Tag("scheduled")
 @Requires({Prerequisite.NETWORK_NAMESPACES, Prerequisite.UNIX_TOOLS, Prerequisite.CURL})
 class SecureClusterPageIT {
   private static final int MACHINES = 4;

@@ -37,6 +37,7 @@ import tools.jackson.databind.json.JsonMapper;
  * Runs 3 voters in 3 zones and 2 observers in a fourth, as processes with simulated WAN latency.
  */
 @Tag("campaign")
+@Tag("scheduled")
 class ZonesIT {
   private static final JsonMapper JSON = JsonMapper.builder().build();
   private static final List<String> ZONES = List.of("a", "b", "c", "d", "d");

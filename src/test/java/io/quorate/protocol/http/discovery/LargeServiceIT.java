@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A listing of services has no fixed size limit, and must not exhaust the heap. */
 @Tag("campaign")
+@Tag("scheduled")
 class LargeServiceIT {
   private static final String INSTANCE =
       "{\"address\":\"10.0.0.1\",\"port\":80,\"payload\":{\"metadata\":{\"text\":\"%s\"}}}"
