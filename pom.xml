@@ -1145,6 +1145,8 @@
                 <phase>none</phase>
                 <configuration>
                   <excludedGroups>!exclusive,scheduled</excludedGroups>
+                  <!-- SecureClientsIT goes first, because it leaves CPU time for the stage's other checks. -->
+                  <runOrder>alphabetical</runOrder>
                 </configuration>
               </execution>
             </executions>
