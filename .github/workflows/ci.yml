@@ -64,7 +64,6 @@ jobs:
           path: |
             target/*-reports
             target/test-logs
-            target/fleet/*.log
             target/compat-upgrade/*/*.*
 
   # Developers' laptops must run the README's first command, the CLI and the JUnit extension.

@@ -37,6 +37,7 @@ jobs:
             target/drill/*.log
             target/drill/certificates/*.log
             target/fault-campaign*
+            target/fleet/*.log
             target/hostile*
             target/compat-upgrade/*/*.*
 
