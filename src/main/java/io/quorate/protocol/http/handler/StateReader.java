@@ -28,6 +28,10 @@ public final class StateReader {
   private static final String REPORT_STALENESS_ATTRIBUTE =
       StateReader.class.getName() + ".tellsStaleness";
 
+  /** The staleness that was compared with the limit. A later measurement could exceed the limit. */
+  private static final String CHECKED_STALENESS_ATTRIBUTE =
+      StateReader.class.getName() + ".checkedStaleness";
+
   private final Coordinator coordinator;
   private final SessionTokens sessionTokens;
   private final BooleanSupplier isObserver;
@@ -44,15 +48,9 @@ public final class StateReader {
    */
   public State state(ApiRequest request, RequestTarget target) {
     Consistency consistency = consistency(request, target);
-    boolean isLinearizable = consistency instanceof Consistency.Linearizable;
-    if (!isLinearizable) {
+    if (!(consistency instanceof Consistency.Linearizable)) {
       request.setAttribute(REPORT_STALENESS_ATTRIBUTE, true);
     }
-    String maxStaleness = isLinearizable ? null : request.getHeader(MAX_STALENESS);
-    long maxStalenessMs =
-        maxStaleness == null
-            ? -1
-            : RequestTarget.duration(MAX_STALENESS, maxStaleness.trim()).toMillis();
     if (ParkedRequest.isResumed(request)) {
       return await(coordinator.read(Consistency.LOCAL));
     }
@@ -61,11 +59,7 @@ public final class StateReader {
         && minZxid > coordinator.state().zxid()) {
       RequestParking.requireMemoryToWait(request);
     }
-    State state = await(coordinator.read(consistency));
-    if (maxStaleness != null) {
-      requireFresh(state, maxStalenessMs);
-    }
-    return state;
+    return requireFresh(request, await(coordinator.read(consistency)));
   }
 
   /**
@@ -88,8 +82,16 @@ public final class StateReader {
     };
   }
 
-  private void requireFresh(State state, long maxStalenessMs) {
+  /** Returns {@code state} if it meets the request's limit on staleness. Call after each wait. */
+  public State requireFresh(ApiRequest request, State state) {
+    boolean mayBeStale = request.getAttribute(REPORT_STALENESS_ATTRIBUTE) != null;
+    String limit = mayBeStale ? request.getHeader(MAX_STALENESS) : null;
+    if (limit == null) {
+      return state;
+    }
+    long maxStalenessMs = RequestTarget.duration(MAX_STALENESS, limit.trim()).toMillis();
     OptionalLong staleness = coordinator.stalenessMs(state.zxid());
+    request.setAttribute(CHECKED_STALENESS_ATTRIBUTE, staleness);
     if (staleness.isEmpty() || staleness.getAsLong() > maxStalenessMs) {
       throw new Problem(
               503,
@@ -101,6 +103,7 @@ public final class StateReader {
           .header("Retry-After", "1")
           .atZxid(state.zxid());
     }
+    return state;
   }
 
   /** Performs a linearizable read: the state reflects every write acknowledged before the call. */
@@ -122,9 +125,11 @@ public final class StateReader {
     if (response.zxid() >= 0
         && (isObserver.getAsBoolean()
             || request.getAttribute(REPORT_STALENESS_ATTRIBUTE) != null)) {
-      coordinator
-          .stalenessMs(response.zxid())
-          .ifPresent(ms -> response.header(STALENESS, Long.toString(ms)));
+      OptionalLong staleness =
+          request.getAttribute(CHECKED_STALENESS_ATTRIBUTE) instanceof OptionalLong checked
+              ? checked
+              : coordinator.stalenessMs(response.zxid());
+      staleness.ifPresent(ms -> response.header(STALENESS, Long.toString(ms)));
     }
     return response;
   }

@@ -140,6 +140,7 @@ public final class ViewReader {
     State state =
         longPoll.awaitState(
             request, path, LongPoll.ANY_DEPTH, others, shouldRespond, seconds.get());
+    stateReader.requireFresh(request, state);
     return respond(request, caller, path, state, isAllowed, view)
         .header("Preference-Applied", "wait=" + seconds.get());
   }

@@ -212,6 +212,7 @@ class RuleController implements RuleApi {
                     request, etag(scope, visibleSets(scope, caller, state), state));
     // The ACL of any znode can decide whether the caller sees a rule.
     State state = longPoll.awaitState(request, ZPath.ROOT, LongPoll.ANY_DEPTH, hasChanged, seconds);
+    stateReader.requireFresh(request, state);
     return readRules(request, scope, caller, state).header("Preference-Applied", "wait=" + seconds);
   }
 

@@ -87,6 +87,7 @@ final class ZnodeReads {
     }
     State state =
         longPoll.awaitState(request, read.path, read.watchDepth(), read::hasChanged, seconds.get());
+    stateReader.requireFresh(request, state);
     return read.respondAfterWait(state).header("Preference-Applied", "wait=" + seconds.get());
   }
 
