@@ -120,6 +120,8 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- if .Values.closed }}
 {{- $settings = dict "quorate.closed" true "quorate.operators" "x509:CN=admin" "quorate.zookeeper.port" -1 "quorate.audit" "writes" }}
 {{- end }}
+{{- /* Behind a sidecar, all clients have one address. */}}
+{{- $_ := set $settings "quorate.zookeeper.max-connections-per-address" 0 }}
 {{- range $key, $value := .Values.settings }}
 {{- $_ := set $settings $key $value }}
 {{- end }}

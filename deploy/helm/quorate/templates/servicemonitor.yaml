@@ -15,7 +15,7 @@ spec:
       {{- include "quorate.selector" . | nindent 6 }}
       app.kubernetes.io/component: members
   endpoints:
-    - port: http
+    - port: {{ lower (include "quorate.scheme" .) }}
       path: /actuator/prometheus
       interval: {{ .Values.serviceMonitor.interval }}
       relabelings: # the alerts in docs/dashboard count the leaders of each job

@@ -14,7 +14,7 @@ spec:
     {{- include "quorate.selector" . | nindent 4 }}
   ports:
     - {name: replication, port: 9641}
-    - {name: http, port: 8080} # for Prometheus, which scrapes every member
+    - {name: {{ lower (include "quorate.scheme" .) }}, port: 8080} # for Prometheus; Istio takes the protocol from the name
 ---
 # Client Service: routes to any ready member. ZooKeeper and etcd clients may also list the members directly.
 apiVersion: v1

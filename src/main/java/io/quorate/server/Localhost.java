@@ -39,6 +39,11 @@ public final class Localhost {
     }
   }
 
+  /** Whether a result of {@link InetAddress#getHostAddress} is {@code 127.0.0.1} or {@code ::1}. */
+  public static boolean isAddress(String address) {
+    return address.equals(IPV4.getHostAddress()) || address.equals(IPV6.getHostAddress());
+  }
+
   /** Returns the address to bind in addition to {@code bindAddress}, if any. */
   public static Optional<InetAddress> additionalBindAddress(InetAddress bindAddress) {
     return bindAddress.equals(IPV4) && isIpv6Available() ? Optional.of(IPV6) : Optional.empty();

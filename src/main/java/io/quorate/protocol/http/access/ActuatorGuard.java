@@ -90,8 +90,8 @@ class ActuatorGuard implements HandlerInterceptor {
     return Problems.isRead(request) && !(coordinator.isClosed() && isPrivate(request));
   }
 
-  private boolean isLocalManagementRequest(ApiRequest request) throws IOException {
-    return hasManagementPort && InetAddress.getByName(request.getRemoteAddr()).isLoopbackAddress();
+  private boolean isLocalManagementRequest(ApiRequest request) {
+    return hasManagementPort && OperatorAuthorizer.isLoopbackClient(request);
   }
 
   /** Compares the matched route, because a request's path has many spellings. */

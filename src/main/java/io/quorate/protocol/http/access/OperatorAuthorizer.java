@@ -2,6 +2,8 @@ package io.quorate.protocol.http.access;
 
 import static io.quorate.protocol.http.connection.RequestThread.await;
 
+import io.quorate.protocol.http.exchange.ProxyHeaders;
+import io.quorate.server.Localhost;
 import io.quorate.config.MemberConfiguration;
 import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.connection.CallCancellation;
@@ -260,24 +262,18 @@ public final class OperatorAuthorizer {
                   + " /v3/auth/authenticate, or present its client certificate",
               caller);
     }
-    return isLoopback(request.getRemoteAddr())
+    return isLoopbackClient(request)
         ? null
         : new Problem(
             403,
             "NOAUTH",
-            "without quorate.operators, only a client on the member's own machine " + action);
+            "without quorate.operators, only a client that connects from 127.0.0.1 or ::1, and"
+                + " through no proxy, "
+                + action);
   }
 
-  /**
-   * Whether {@code address} is a loopback address.
-   *
-   * @param address an IP literal from a socket, never a host name
-   */
-  private static boolean isLoopback(String address) {
-    try {
-      return InetAddress.getByName(address).isLoopbackAddress();
-    } catch (UnknownHostException e) {
-      return false;
-    }
+  /** A sidecar or a proxy on the member's machine also connects from a loopback address. */
+  static boolean isLoopbackClient(ApiRequest request) {
+    return Localhost.isAddress(request.getRemoteAddr()) && !ProxyHeaders.isProxied(request);
   }
 }

@@ -17,7 +17,7 @@ public final class ProxyHeaders {
 
   private ProxyHeaders() {}
 
-  /** Any client can send or omit these headers, so the result must not grant anything. */
+  /** Any client can send or omit these headers, so the result alone must not grant anything. */
   public static boolean isProxied(ApiRequest request) {
     return NAMES.stream().anyMatch(name -> request.getHeader(name) != null);
   }
