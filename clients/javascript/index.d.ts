@@ -276,9 +276,12 @@ export interface Znodes {
   /**
    * Replaces the ACL. With `version`, the write is conditional on `Stat.aversion` having that value.
    *
+   * With `recursive`, each znode below loses what `acl` does not grant; if it is false, they stay as they are. Without
+   * it, the call fails with `WIDERACCESS` if a client that loses `read` or `write` would keep it below.
+   *
    * @returns the new `aversion`
    */
-  setAcl(path: string, acl: readonly AclEntry[], options?: CallOptions & { version?: number }): Promise<number>;
+  setAcl(path: string, acl: readonly AclEntry[], options?: CallOptions & { version?: number; recursive?: boolean }): Promise<number>;
   /**
    * Replaces the data of a znode, or creates the znode and any missing parents. With `version`, the write is a
    * compare-and-set on the data version.

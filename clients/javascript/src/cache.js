@@ -240,7 +240,6 @@ export class Cache {
         continue;
       }
       if (isInSnapshot) {
-        await this.#confirmIfEmpty(pending, isProvisional);
         this.#swap(pending, event.position);
         isInSnapshot = false;
         completed();
@@ -258,23 +257,6 @@ export class Cache {
       }
       this.#progress.onApplied(event, watch._cluster);
     }
-  }
-
-  /** Fails with `NOAUTH` if an empty subtree is hidden rather than absent. */
-  async #confirmIfEmpty(snapshot, isProvisional) {
-    if (snapshot.length > 0) {
-      return;
-    }
-    try {
-      const request = { query: { path: this.path }, signal: this.#closed.signal };
-      await (isProvisional ? this.#members.reads.read(request) : this.#members.send('GET', '/znodes', request));
-    } catch (e) {
-      if (e?.code === 'NONODE') {
-        return;
-      }
-      throw e;
-    }
-    throw new QuorateError('GONE', 'the snapshot is outdated', { path: this.path });
   }
 
   #setCurrent(isCurrent) {

@@ -99,15 +99,17 @@ export class Watch {
   }
 
   async #begin(path) {
-    const response = await this.#members
-      .send('GET', '/znodes', { query: { path, view: 'stat' }, signal: this.#closed.signal, withinMs: Infinity })
-      .catch((e) => {
-        // The znode may be absent or unreadable while its descendants are readable.
-        if (!['NONODE', 'NOAUTH'].includes(e?.code) || !e.zxid) {
-          throw e;
-        }
-        this.#position = e.zxid;
-      });
+    const send = (resource, query) => this.#members.send('GET', resource, { query, signal: this.#closed.signal, withinMs: Infinity });
+    const response = await send('/znodes', { path, view: 'stat' }).catch((e) => {
+      if (e?.code === 'NOAUTH') {
+        // Its descendants may be readable. A member authorizes only a watch without a position.
+        return send('/watch', { path, depth: this.#query.depth, duration: '0s' });
+      }
+      if (e?.code !== 'NONODE' || !e.zxid) {
+        throw e;
+      }
+      this.#position = e.zxid;
+    });
     this.#position ??= response.header('Quorate-Zxid');
   }
 

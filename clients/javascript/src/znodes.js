@@ -224,11 +224,11 @@ export class Znodes {
     return znode;
   }
 
-  async setAcl(path, acl, { version, ...options } = {}) {
+  async setAcl(path, acl, { version, recursive, ...options } = {}) {
     requireVersion(version);
     const operation = { set: path, acl };
     const { stat } = await this.#write({ then: [operation] }, options, async (resolve, request) => {
-      const query = { path: resolve(operation).set, view: 'acl', version };
+      const query = { path: resolve(operation).set, view: 'acl', version, recursive: recursive?.toString() };
       return (await this.#send('PUT', '/znodes', request, undefined, { query, json: acl })).fields('stat');
     });
     return stat.aversion;

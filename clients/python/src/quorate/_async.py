@@ -109,12 +109,19 @@ class AsyncClient:
         return [AclEntry(entry["scheme"], entry["id"], entry["perms"]) for entry in entries]
 
     async def set_acl(
-        self, path: str, acl: Iterable[AclEntry], *, version: Optional[int] = None, timeout: Optional[float] = None
+        self,
+        path: str,
+        acl: Iterable[AclEntry],
+        *,
+        version: Optional[int] = None,
+        recursive: Optional[bool] = None,
+        timeout: Optional[float] = None,
     ) -> int:
         entries = acl_json(acl)
+        scope = None if recursive is None else jsonlib.dumps(recursive)  # a target omits False
 
         async def send(operations: list[Operation], session: Headers, left: float) -> Response:
-            resource = target("/znodes", operations[0]["set"], view="acl", version=version)
+            resource = target("/znodes", operations[0]["set"], view="acl", version=version, recursive=scope)
             return await self._write(Request("PUT", resource, jsonlib.dumps(entries).encode(), [JSON, *session]), left)
 
         response = await self._ephemerals.write([{"set": path, "acl": entries}], timeout, send)

@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Generator, Iterator
 from typing import Any, Callable, Optional
 
 from . import _clock
-from ._errors import NoNodeError, QuorateError, UnavailableError, closed_error
+from ._errors import QuorateError, UnavailableError, closed_error
 from ._events import IDLE_TIMEOUT_SECONDS, Event, EventStream, Observer, zxid_of
 from ._listeners import LISTENER_IDLE_SECONDS, Listeners
 from ._members import Call, Members, backoff, target
@@ -187,18 +187,6 @@ class _Replica(Observer):
             self.current_listeners.notify(is_current)
         if self._is_loaded:
             self._complete.set()
-
-    async def confirm_empty(self) -> bool:
-        """Raises `NotAllowedError` if the subtree is hidden rather than absent."""
-        request = Request("GET", target("/znodes", self._path))
-        try:
-            if self.stream.is_provisional:
-                await self._members.read(request, self._timeout)
-            else:
-                await self._members.call(request, self._timeout)
-        except NoNodeError:
-            return True
-        return False
 
 
 class _CacheView:

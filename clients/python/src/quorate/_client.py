@@ -90,10 +90,20 @@ class Client:
         return run(self._async.acl(path, timeout=timeout))
 
     def set_acl(
-        self, path: str, acl: Iterable[AclEntry], *, version: Optional[int] = None, timeout: Optional[float] = None
+        self,
+        path: str,
+        acl: Iterable[AclEntry],
+        *,
+        version: Optional[int] = None,
+        recursive: Optional[bool] = None,
+        timeout: Optional[float] = None,
     ) -> int:
-        """Replaces the ACL and returns the new `Stat.aversion`. With ``version``, only if it still has that value."""
-        return run(self._async.set_acl(path, acl, version=version, timeout=timeout))
+        """Replaces the ACL and returns the new `Stat.aversion`. With ``version``, only if it still has that value.
+
+        With ``recursive``, each znode below loses what ``acl`` does not grant; if it is false, they stay as they are.
+        Without it, the call fails with ``WIDERACCESS`` if a client that loses read or write would keep it below.
+        """
+        return run(self._async.set_acl(path, acl, version=version, recursive=recursive, timeout=timeout))
 
     def set(
         self,

@@ -83,10 +83,6 @@ class Observer:
     def on_current(self, is_current: bool) -> None:
         """The stream has caught up with the cluster, or no longer follows it."""
 
-    async def confirm_empty(self) -> bool:
-        """Returns whether to accept an empty snapshot."""
-        return True
-
 
 class _Restart(Exception):
     """The stream must be opened again."""
@@ -312,10 +308,6 @@ class EventStream:
 
     async def _end_snapshot(self, seen: set[str], position: str) -> None:
         """Delivers the deletions that happened between two snapshots."""
-        if not seen:
-            self.position = ""
-            if not await self._observer.confirm_empty():
-                raise _Restart("the snapshot is outdated")
         for path in sorted(self._known.keys() - seen, reverse=True):
             del self._known[path]
             await self._deliver(Event("deleted", path, b"", -1, position, False))

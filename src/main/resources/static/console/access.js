@@ -55,15 +55,16 @@ export function editAccess(client, path, known, done) {
     const line = el('p', { class: 'problem', role: 'alert', hidden: true });
     const press = el('button', { type: 'submit', class: 'primary', id: 'access-set' }, 'Save');
     const lockout = lockoutChoice();
+    const below = recursionChoice();
     const wider = new WiderAccessChoice(form, () => commands.refresh());
-    const resource = () => wider.ifPermitted(target(path, { view: 'acl', version: known.aversion, ...lockout.options() }));
+    const resource = () => wider.ifPermitted(target(path, { view: 'acl', version: known.aversion, ...lockout.options(), ...below.options() }));
     const request = () => ({
       headers: { 'Content-Type': 'application/json' },
       body: JSON.stringify([...entries.children].map(readEntry)),
     });
     const commands = asCommands(() => {
       const { headers, body } = request();
-      return [quorate('acl', path, lockout.word(), wider.word(), ...[...entries.children].map(readEntry).map(asWord)),
+      return [quorate('acl', path, lockout.word(), below.word(), wider.word(), ...[...entries.children].map(readEntry).map(asWord)),
         curl(client, 'PUT', resource(), { headers, body: new TextEncoder().encode(body) })];
     });
     keepCurrent(form, entries, commands);
@@ -73,7 +74,7 @@ export function editAccess(client, path, known, done) {
       entries,
       button('Add entry', () => entries.append(entryFields(client, { scheme: 'auth', id: '', perms: PERMS })), { id: 'access-add' }),
       el('p', { class: 'quiet' }, 'Create and delete apply to child znodes. If you remove your own admin permission, you cannot edit this ACL again.'),
-      line, lockout.element, wider.element, commands,
+      line, lockout.element, below.element, wider.element, commands,
       el('div', { class: 'dialog-foot' }, button('Cancel', close), press)]);
     commands.refresh();
     onSubmit(form, async () => {
@@ -86,6 +87,7 @@ export function editAccess(client, path, known, done) {
         done();
       } catch (failure) {
         lockout.offer(failure);
+        below.offer(failure);
         line.hidden = false;
         line.textContent = failure.code === 'BADVERSION'
           ? 'Another client changed the ACL after it was loaded. Nothing was changed. Close this dialog and review the current ACL.'
@@ -95,6 +97,21 @@ export function editAccess(client, path, known, done) {
       }
     });
   });
+}
+
+/** Whether the znodes below change too. It appears when a removed client would keep access to them. */
+function recursionChoice() {
+  const select = el('select', { id: 'recursive' },
+    el('option', { value: '' }, 'Choose…'),
+    el('option', { value: 'true' }, 'Restrict them too'),
+    el('option', { value: 'false' }, 'Leave them as they are'));
+  const element = el('label', { class: 'check', hidden: true }, el('span', {}, 'Znodes below'), select);
+  return {
+    element,
+    offer: (failure) => { element.hidden &&= failure.code !== 'WIDERACCESS' || Boolean(failure.problem?.gains); },
+    options: () => (select.value ? { recursive: select.value } : {}),
+    word: () => ({ true: '--recursive', false: '--no-recursive' })[select.value],
+  };
 }
 
 /** A check box for giving away the right to administer. It appears when a request was refused for that. */

@@ -1,7 +1,5 @@
 package io.quorate.cli;
 
-import io.quorate.cli.client.CliClient;
-import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.Printer.OutputFormat;
@@ -54,8 +52,6 @@ final class WatchCommand extends CliCommand {
     Watch.Scope scope = scope();
     Watch.Begin begin = since == null ? Watch.Begin.NOW : Watch.Begin.after(since);
     String root = RemoteZnode.normalizePath(path);
-    Request probe = Request.of("GET", "/znodes?view=stat&consistency=local");
-    requireReadable(root, client().sendUnchecked(probe).header("Quorate-Zxid"));
     try (Quorate quorate = client().connection().connectLater();
         Watch watch = quorate.watch(root, scope, begin)) {
       if (!includesData) {
@@ -66,18 +62,6 @@ final class WatchCommand extends CliCommand {
       }
     }
     return Cli.EXIT_OK;
-  }
-
-  /**
-   * A watch omits the events that the caller may not read, so it would stay silent forever. An
-   * empty diff is denied in that case. The local read lets a watch start without a quorum.
-   */
-  private void requireReadable(String root, String zxid) {
-    String diff = "/diff?path=%s&from=%2$s&to=%2$s".formatted(CliClient.urlEncode(root), zxid);
-    int status = client().sendUnchecked(Request.of("GET", diff + "&consistency=local")).status();
-    if (status == 401 || status == 403) {
-      client().send(Request.of("GET", diff)); // the member may not have applied a new grant yet
-    }
   }
 
   private Watch.Scope scope() {

@@ -273,6 +273,14 @@ final class WriteCommands {
     @Option(names = "--allow-lockout", description = AclCommand.LOCKOUT_HELP)
     boolean allowsLockout;
 
+    @Option(
+        names = "--recursive",
+        negatable = true,
+        description =
+            "Also take from each znode below what the entries do not grant, or change only this"
+                + " znode. One of the two is needed if a removed client would keep access below.")
+    @Nullable Boolean isRecursive;
+
     @Mixin WiderAccessOption widerAccess = new WiderAccessOption();
 
     @Mixin HoldingOption holding = new HoldingOption();
@@ -284,6 +292,7 @@ final class WriteCommands {
         List<Map<String, Object>> acl = entries.stream().map(AclCommand::parseEntry).toList();
         String target =
             CliClient.target("/znodes", path, "view", "acl")
+                + (isRecursive == null ? "" : "&recursive=" + isRecursive)
                 + (allowsLockout ? "&allow-lockout=true" : "");
         client().send(Request.of("PUT", widerAccess.ifSet(target)).json(acl));
         return Cli.EXIT_OK;

@@ -68,7 +68,7 @@ public sealed interface Command {
      * so that others cannot replace the new znode.
      */
     PROTECTIVE,
-    /** Like {@link #CREATED}, but with the open ACL, whatever the ACL of their folder. */
+    /** Like {@link #CREATED}, but with the open ACL. Only in logs of level 12. */
     OPEN
   }
 
@@ -155,7 +155,17 @@ public sealed interface Command {
   /** Deletes a subtree in one zxid. */
   record DeleteTree(ZPath path, Precondition precondition) implements OfZnode {}
 
-  record SetAcl(ZPath path, Acl acl, Precondition precondition) implements OfZnode {}
+  /**
+   * Replaces an ACL.
+   *
+   * @param recursive whether each znode below also loses what {@code acl} does not grant
+   */
+  record SetAcl(ZPath path, Acl acl, Precondition precondition, boolean recursive)
+      implements OfZnode {
+    public SetAcl(ZPath path, Acl acl, Precondition precondition) {
+      this(path, acl, precondition, false);
+    }
+  }
 
   /** Changes nothing, and is rejected if the znode's version differs. */
   record Check(ZPath path, int version) implements OfZnode {}
@@ -741,7 +751,8 @@ public sealed interface Command {
         case SetData set -> GROWING;
         case Delete delete -> NON_GROWING;
         case DeleteTree delete -> NON_GROWING;
-        case SetAcl set -> GROWING;
+        case SetAcl set ->
+            set.recursive() ? new Requirements(FormatLevel.FOLDER_ACLS, true) : GROWING;
         case Check check -> NON_GROWING;
         case Read read -> NON_GROWING;
         case Count count -> GROWING;

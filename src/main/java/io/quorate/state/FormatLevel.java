@@ -182,7 +182,7 @@ public final class FormatLevel {
   public static final int SETTINGS_REVISIONS = 12;
 
   /**
-   * A znode without an ACL, and its missing parents, get the {@link InheritedAcl}. Adds {@link
+   * A znode without an ACL, and its missing parents, get the ACL of a private folder. Adds {@link
    * Command.Parents#OPEN}.
    */
   public static final int INHERITED_ACLS = 12;
@@ -220,6 +220,13 @@ public final class FormatLevel {
    * author.
    */
   public static final int SETUP = 13;
+
+  /**
+   * A folder that restricts only the creation of children passes its ACL on too, and so does any
+   * private folder to the containers of locks, groups and barriers. Adds the recursive {@link
+   * Command.SetAcl}.
+   */
+  public static final int FOLDER_ACLS = 13;
 
   private FormatLevel() {}
 

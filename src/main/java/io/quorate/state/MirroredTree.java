@@ -178,6 +178,8 @@ public final class MirroredTree {
       case Command.Read read -> false;
       case Command.DeleteTree delete ->
           isMirrored(root, delete.path()) || root.isWithin(delete.path());
+      case Command.SetAcl set ->
+          isMirrored(root, set.path()) || (set.recursive() && root.isWithin(set.path()));
       case Command.Create create ->
           isMirrored(root, create.parent()) || isMirrored(root, create.path());
       case Command.SetQueue set ->

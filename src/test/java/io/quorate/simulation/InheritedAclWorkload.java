@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
 import io.quorate.state.RecipeZnodes;
@@ -37,6 +38,7 @@ final class InheritedAclWorkload implements Workload {
   private final Requests requests;
   private final Map<ZPath, Boolean> isPrivateByPath = new TreeMap<>();
   private boolean isCounterMarked;
+  private boolean hasRecursion;
 
   InheritedAclWorkload(Requests requests) {
     this.requests = requests;
@@ -52,7 +54,10 @@ final class InheritedAclWorkload implements Workload {
                   List.of(
                       put(FOLDER, Acl.OPEN),
                       new Command.SetAcl(
-                          FOLDER, requests.oneIn(4) ? Acl.OPEN : Acl.CREATOR, Precondition.NONE)));
+                          FOLDER,
+                          requests.oneIn(4) ? Acl.OPEN : Acl.CREATOR,
+                          Precondition.NONE,
+                          hasRecursion && requests.oneIn(2))));
           case 3, 4 ->
               new Command.Multi(
                   List.of(
@@ -90,7 +95,13 @@ final class InheritedAclWorkload implements Workload {
     switch (command) {
       case Command.Multi multi -> multi.ops().forEach(this::apply);
       case Command.DeleteTree delete -> isPrivateByPath.clear();
-      case Command.SetAcl set -> isPrivateByPath.put(FOLDER, set.acl().equals(Acl.CREATOR));
+      case Command.SetAcl set -> {
+        boolean restricts = set.acl().equals(Acl.CREATOR);
+        isPrivateByPath.put(FOLDER, restricts);
+        if (set.recursive() && restricts) {
+          isPrivateByPath.replaceAll((path, wasPrivate) -> true);
+        }
+      }
       case Command.Put put -> {
         create(put.path(), put.data().equals(INHERITING));
         isCounterMarked &= !put.path().equals(COUNTER);
@@ -113,6 +124,7 @@ final class InheritedAclWorkload implements Workload {
 
   @Override
   public void onEntry(State after) {
+    hasRecursion = after.level() >= FormatLevel.FOLDER_ACLS;
     for (ZPath path : List.of(FOLDER, COUNTER, NESTED.parent(), NESTED)) {
       Znode node = after.find(path);
       assertThat(node == null ? null : !node.acl().allows(Acl.READ, List.of()))

@@ -346,6 +346,7 @@ public final class CliClient {
   private static String translateRemedies(String detail) {
     return detail
         .replaceAll("\\??\\b(allow-lockout|allow-wider-access|parents|recursive)=true", "--$1")
+        .replace("recursive=false", "--no-recursive")
         .replace("send \"inBatches\":true", "pass --in-batches")
         .replace("send \"Authorization: Bearer TOKEN\" with", "set QUORATE_TOKEN to");
   }

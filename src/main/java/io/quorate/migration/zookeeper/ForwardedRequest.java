@@ -5,11 +5,11 @@ import io.quorate.protocol.zookeeper.jute.JuteReader;
 import io.quorate.protocol.zookeeper.jute.JuteWriter;
 import io.quorate.protocol.zookeeper.jute.OpCode;
 import io.quorate.state.Command;
-import io.quorate.state.InheritedAcl;
 import io.quorate.state.Migration;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
+import io.quorate.state.apply.AclInheritance;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Identity;
@@ -143,7 +143,7 @@ record ForwardedRequest(
       }
       case Command.SetAcl set -> {
         Integer version =
-            set.precondition() instanceof Precondition.OneOf
+            set.recursive() || set.precondition() instanceof Precondition.OneOf
                 ? null
                 : expectedVersion(set.path(), set.precondition(), state);
         yield version == null
@@ -222,8 +222,8 @@ record ForwardedRequest(
     String path = (create.parent().isRoot() ? "" : create.parent()) + "/" + create.name();
     Bytes data = create.data();
     Acl acl =
-        create.acl().isUnspecified() && state.find(create.parent()) instanceof Znode folder
-            ? InheritedAcl.of(folder.acl(), identities)
+        create.acl().isUnspecified()
+            ? AclInheritance.predict(state, identities, create.parent())
             : create.acl();
     return switch (create.lifetime()) {
       case Lifetime.Persistent p ->

@@ -23,6 +23,23 @@ public record PathPermissions(State state, List<Identity> identities) {
   }
 
   /**
+   * Whether the client may read a znode of {@code view}, or a policy's path, below {@code root}.
+   * Takes O(n).
+   */
+  public boolean mayReadBelow(ReadView view, ZPath root) {
+    boolean[] found = {state.policies().within(root).anyMatch(policy -> mayRead(policy.path()))};
+    view.tree()
+        .forEachBelow(
+            root,
+            null,
+            (path, node) -> {
+              found[0] |= view.canRead(identities, path, node);
+              return !found[0];
+            });
+    return found[0];
+  }
+
+  /**
    * Whether the client has the admin permission at {@code root}, and on every policy and znode
    * below it. The members' own znodes grant it to no client, and are ignored. Takes O(n).
    *

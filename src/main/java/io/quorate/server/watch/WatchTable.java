@@ -77,7 +77,7 @@ public final class WatchTable {
       return this == withAcls();
     }
 
-    private boolean coversChildren() {
+    public boolean coversChildren() {
       return withAcls() != NODE_WITH_ACLS;
     }
 

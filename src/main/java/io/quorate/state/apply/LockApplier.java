@@ -140,7 +140,10 @@ final class LockApplier {
 
   private Outcome createLockNode(
       ZPath path, LockNode.Mode mode, Bytes data, @Nullable String contentType) {
-    Rejected rejection = znodes.createRecipePath(path);
+    Rejected rejection =
+        context.level() >= FormatLevel.FOLDER_ACLS
+            ? znodes.createInheritingPath(path)
+            : znodes.createRecipePath(path);
     if (rejection != null) {
       return rejection;
     }

@@ -259,8 +259,8 @@ final class ZnodeApplier {
   }
 
   /**
-   * Like {@link #createRecipePath}, for a counter or queue, whose containers inherit an ACL. The
-   * creator's ACL reaches them through {@link ContainerClaims} instead.
+   * Like {@link #createRecipePath}, with the ACL of a private folder. The creator's ACL reaches
+   * them through {@link ContainerClaims} instead.
    */
   @Nullable Rejected createInheritingPath(ZPath path) {
     return createContainers(path, defaultAcl().isUnspecified() ? Acl.UNSPECIFIED : Acl.OPEN);
@@ -507,9 +507,13 @@ final class ZnodeApplier {
     if (rejection != null) {
       return rejection;
     }
+    if (set.recursive()) {
+      context.setSavepoint();
+    }
     Znode after =
         isAdmin ? RecipeProtection.setAcl(context, set.path(), node, internAcl(acl, node)) : node;
-    return new Outcome.Updated(set.path(), after.stat());
+    rejection = set.recursive() ? SubtreeAcls.restrict(context, set.path(), new Acl(acl)) : null;
+    return rejection != null ? rejection : new Outcome.Updated(set.path(), after.stat());
   }
 
   private Outcome delete(Command.Delete delete) {

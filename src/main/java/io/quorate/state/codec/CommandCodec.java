@@ -339,7 +339,7 @@ final class CommandCodec {
         PreconditionCodec.write(out, delete.precondition());
       }
       case Command.SetAcl set -> {
-        ValueCodec.write(out.writeByte(6), set.path());
+        ValueCodec.write(out.writeByte(set.recursive() ? 111 : 6), set.path());
         ValueCodec.write(out, set.acl());
         PreconditionCodec.write(out, set.precondition());
       }
@@ -572,11 +572,12 @@ final class CommandCodec {
       case 4 -> new Command.Delete(ValueCodec.readPath(in), PreconditionCodec.readPrecondition(in));
       case 5 ->
           new Command.DeleteTree(ValueCodec.readPath(in), PreconditionCodec.readPrecondition(in));
-      case 6 ->
+      case 6, 111 ->
           new Command.SetAcl(
               ValueCodec.readPath(in),
               ValueCodec.readAcl(in),
-              PreconditionCodec.readPrecondition(in));
+              PreconditionCodec.readPrecondition(in),
+              kind == 111);
       case 7 -> new Command.Check(ValueCodec.readPath(in), in.readSignedInt());
       case 8 -> new Command.Read(ValueCodec.readPath(in));
       case 12 -> new Command.Done(ValueCodec.readPath(in), in.readString(), in.readSigned());

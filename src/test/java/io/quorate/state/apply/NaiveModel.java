@@ -593,6 +593,9 @@ final class NaiveModel {
         node.aversion++;
         changed = true;
         events.add("ACL " + path + " v" + node.version);
+        if (setAcl.recursive()) {
+          restrictBelow(path, new Acl(acl));
+        }
         return "updated " + path + " " + stat(path);
       }
       case Command.Check check -> {
@@ -738,7 +741,7 @@ final class NaiveModel {
       return folderAcl(parent(path));
     }
     var acl = new ArrayList<>(node(path).acl);
-    if (new Acl(acl).allows(1, List.of())) {
+    if (new Acl(acl).allows(1, List.of()) && (level < 13 || new Acl(acl).allows(4, List.of()))) {
       return Acl.OPEN.entries();
     }
     return acl;
@@ -974,6 +977,25 @@ final class NaiveModel {
     }
     requireExists(path, precondition);
     checkPrecondition(path, precondition, false);
+  }
+
+  private void restrictBelow(String root, Acl limit) {
+    var below = new TreeSet<String>();
+    nodes.keySet().stream().filter(path -> path.startsWith(root + "/")).forEach(below::add);
+    if (below.size() + 1 > settings.maxDeleteTree()) {
+      throw new Rejection(ErrorCode.TOOLARGE);
+    }
+    for (String path : below.descendingSet()) {
+      Node node = node(path);
+      if (!new Acl(node.acl).isWithin(limit)) {
+        if (!isAllowed(16, path)) {
+          throw new Rejection(ErrorCode.NOAUTH);
+        }
+        node.acl = new Acl(node.acl).intersect(limit).entries();
+        node.aversion++;
+        events.add("ACL " + path + " v" + node.version);
+      }
+    }
   }
 
   private void remove(String path) {

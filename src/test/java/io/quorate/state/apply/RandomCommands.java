@@ -67,6 +67,7 @@ public final class RandomCommands {
   private final Random random;
   private int grantCount;
   private int openAclCount;
+  private int aclChangeCount;
   private long nowMs = 1_000_000;
 
   private final boolean recipes;
@@ -292,7 +293,9 @@ public final class RandomCommands {
       case 12, 13, 14 -> new Command.Delete(path(), precondition());
       case 15 -> new Command.DeleteTree(path(), precondition());
       // Never on the root: a restrictive ACL there would block the rest of the run.
-      case 16 -> new Command.SetAcl(parent().child(segment()), pick(ACLS), precondition());
+      case 16 ->
+          new Command.SetAcl(
+              parent().child(segment()), pick(ACLS), precondition(), aclChangeCount++ % 2 == 0);
       case 17 -> new Command.Check(path(), version());
       case 18 ->
           new Command.Sequence(

@@ -74,6 +74,19 @@ public abstract sealed class AsyncZnodes permits AsyncQuorate, AsyncHolding {
     return runner.run(() -> znodes.setAcl(path, aclCopy, aversion));
   }
 
+  /** See {@link Znodes#setAcl(String, List, boolean)}. */
+  public CompletableFuture<Void> setAcl(String path, List<Acl> acl, boolean recursive) {
+    List<Acl> aclCopy = List.copyOf(acl);
+    return runner.run(() -> znodes.setAcl(path, aclCopy, recursive));
+  }
+
+  /** See {@link Znodes#setAcl(String, List, int, boolean)}. */
+  public CompletableFuture<Void> setAcl(
+      String path, List<Acl> acl, int aversion, boolean recursive) {
+    List<Acl> aclCopy = List.copyOf(acl);
+    return runner.run(() -> znodes.setAcl(path, aclCopy, aversion, recursive));
+  }
+
   /** See {@link Znodes#set(String, ZnodeValue)}. */
   public CompletableFuture<Integer> set(String path, ZnodeValue value) {
     return runner.supply(() -> znodes.set(path, value));

@@ -291,13 +291,13 @@ public final class Cache implements AutoCloseable {
     String zxid = cluster.read(() -> LogPosition.statRequest(path)).header("Quorate-Zxid");
     var begin = new Watch.Begin(Optional.of(zxid + SNAPSHOT_START), true);
     try (var watch = new Watch(cluster, path, Watch.Scope.TREE, begin)) {
-      loadSnapshot(watch.forCache(() -> {}), cluster);
+      loadSnapshot(watch.forCache(() -> {}));
     }
     loaded.complete(true);
   }
 
   private void follow(Watch watch) {
-    setCurrent(!loadSnapshot(watch, cluster.linearizable()).hasFlag("stale"));
+    setCurrent(!loadSnapshot(watch).hasFlag("stale"));
     progress.onLoaded(watch, positionOf(watch));
     observer.onSnapshot(positionOf(watch).zxid());
     loaded.complete(true);
@@ -323,23 +323,14 @@ public final class Cache implements AutoCloseable {
     return new LogPosition(watch.clusterId(), LogPosition.zxidOf(watch.position().orElseThrow()));
   }
 
-  /**
-   * Returns the bookmark that ends the snapshot.
-   *
-   * @param reader confirms an empty snapshot
-   */
-  private EventStream.Message loadSnapshot(Watch watch, ClusterClient reader) {
+  /** Returns the bookmark that ends the snapshot. */
+  private EventStream.Message loadSnapshot(Watch watch) {
     var snapshot = new TreeMap<String, Znode>();
     EventStream.Message message = watch.nextMessage();
     for (; !message.isBoundary(); message = watch.nextMessage()) {
       if (message.isChange()) {
         Change.of(message).applyTo(snapshot);
       }
-    }
-    // The read fails with NOAUTH if the subtree is hidden rather than absent.
-    if (snapshot.isEmpty()
-        && reader.read(() -> Znodes.dataRequest(path).accept(ErrorCode.NONODE)).isSuccess()) {
-      throw Errors.notApplied(ErrorCode.GONE, "the snapshot is outdated");
     }
     sinceProgress = cluster.startStopwatch();
     replace(snapshot, watch.position().orElseThrow());

@@ -4,6 +4,7 @@ import io.quorate.client.internal.retry.Backoff;
 import io.quorate.client.internal.retry.Call;
 import io.quorate.client.internal.retry.Credentials;
 import io.quorate.client.internal.retry.Errors;
+import io.quorate.client.internal.retry.Request;
 import io.quorate.client.internal.retry.Response;
 import io.quorate.client.internal.retry.TokenClaims;
 import io.quorate.client.internal.session.ClusterClient;
@@ -121,7 +122,22 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
     this.position =
         begin.snapshot || begin.after.isPresent()
             ? begin.after
-            : Optional.of(LogPosition.fetch(cluster, path).toString());
+            : Optional.of(fetchStart().toString());
+  }
+
+  /** A member authorizes only a watch without a position, so an empty one precedes this one. */
+  private LogPosition fetchStart() {
+    Request stat = Znodes.dataRequest(path).with("view", "stat").accept(ErrorCode.NONODE);
+    try {
+      return LogPosition.of(cluster.execute(stat));
+    } catch (QuorateException e) {
+      if (e.errorCode() != ErrorCode.NOAUTH) {
+        throw e;
+      }
+      Request emptyWatch =
+          Request.of("GET", "/watch?duration=0s").with("path", path).with("depth", scope.depth);
+      return LogPosition.of(cluster.execute(emptyWatch));
+    }
   }
 
   /** Omits znode data from the events. Must be called before the first event is read. */

@@ -125,10 +125,28 @@ public abstract sealed class Znodes permits Quorate, Holding {
   /**
    * Replaces the ACL of a znode.
    *
-   * @throws QuorateException {@code LOCKOUT} if this client would lose the ADMIN permission
+   * @throws QuorateException {@code LOCKOUT} if this client would lose the ADMIN permission, and
+   *     {@code WIDERACCESS} if a client that loses READ or WRITE would keep it on a znode below
    */
   public void setAcl(String path, List<Acl> acl) {
     setAcl(path, acl, Request.of("PUT", "/znodes"));
+  }
+
+  /**
+   * Replaces the ACL of a znode with children.
+   *
+   * @param recursive whether each znode below loses what {@code acl} does not grant
+   */
+  public void setAcl(String path, List<Acl> acl, boolean recursive) {
+    setAcl(path, acl, Request.of("PUT", "/znodes").with("recursive", recursive));
+  }
+
+  /** Combines {@link #setAcl(String, List, int)} and {@link #setAcl(String, List, boolean)}. */
+  public void setAcl(String path, List<Acl> acl, int aversion, boolean recursive) {
+    setAcl(
+        path,
+        acl,
+        Request.of("PUT", "/znodes").with("version", aversion).with("recursive", recursive));
   }
 
   /**

@@ -6,9 +6,9 @@ import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.state.Command;
-import io.quorate.state.InheritedAcl;
 import io.quorate.state.ProtectiveAcl;
 import io.quorate.state.Submission;
+import io.quorate.state.apply.AclInheritance;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Lifetime;
 import java.nio.charset.StandardCharsets;
@@ -20,7 +20,7 @@ import tools.jackson.databind.JsonNode;
 /**
  * Chooses the ACL of znodes created over HTTP. With {@code quorate.default-acl=creator}, an
  * authenticated client owns the znodes that it creates, including missing parents. Otherwise apply
- * gives them their {@link InheritedAcl}.
+ * gives them the ACL of their folder; see {@link AclInheritance}.
  */
 @Component
 public final class DefaultAcls {
@@ -52,16 +52,6 @@ public final class DefaultAcls {
           "the parameter \"acl\" must be creator, which stands for auth::all, or a URL-encoded JSON"
               + " list such as [{\"scheme\":\"group\",\"id\":\"ops\",\"perms\":[\"all\"]}]");
     }
-  }
-
-  /** Like {@link #of}, for a service instance. It inherits no ACL, since others must find it. */
-  public Acl ofInstance(@Nullable String requested, HttpCaller caller) {
-    return requested == null ? withoutInheritance(caller) : of(requested, caller);
-  }
-
-  /** Like {@link #parents}, for a service instance. */
-  public Command.Parents parentsOfInstance(HttpCaller caller) {
-    return usesCreatorAcl(caller) ? Command.Parents.OWNED : Command.Parents.OPEN;
   }
 
   /** Returns the ACL for a request that specifies none. */

@@ -346,9 +346,9 @@ final class Registrations {
             path.parent().name(), instance, registration.process, session != 0, format),
         Api.JSON,
         registration.precondition,
-        defaultAcls.ofInstance(registration.requestedAcl(), options.caller()),
+        defaultAcls.of(registration.requestedAcl(), options.caller()),
         lifetime,
-        defaultAcls.parentsOfInstance(options.caller()),
+        defaultAcls.parents(/* createMissing= */ true, options.caller()),
         registration.precondition instanceof Precondition.Absent
             ? Command.LifetimeScope.NEW_ZNODE
             : Command.LifetimeScope.ANY_ZNODE);

@@ -37,12 +37,15 @@ final class Predictions {
     if (leaf instanceof Command.Requeue requeue) {
       changeCount += 2 * requeue.items().size();
     }
-    if (leaf instanceof Command.DeleteTree delete) {
+    boolean isRecursive =
+        leaf instanceof Command.DeleteTree
+            || (leaf instanceof Command.SetAcl set && set.recursive());
+    if (isRecursive && leaf instanceof Command.Op op) {
       long maxCount = state.settings().maxDeleteTree();
       state
           .tree()
           .forEachBelow(
-              delete.path(),
+              op.path(),
               null,
               (path, node) -> {
                 replacedBytes += node.dataLength();

@@ -73,6 +73,19 @@ public final class WiderAccessDecision {
     return permitted.permits(report) ? Optional.empty() : Optional.of(rejection(report, remedy));
   }
 
+  /** No parameter of this class permits that, because the caller must choose. */
+  static Problem keptAccess(ZPath folder) {
+    return new Problem(
+            409,
+            "WIDERACCESS",
+            "a client that loses read or write on "
+                + folder
+                + " would keep it on a znode below; pass recursive=true to restrict those too, or"
+                + " recursive=false to change only this znode. A policy covers a whole subtree,"
+                + " and is the better tool")
+        .with("path", folder.toString());
+  }
+
   private Problem rejection(GainReport report, String remedy) {
     String detail =
         "%s; %s, or pass %s=true".formatted(String.join("; ", findings(report)), remedy, PARAMETER);

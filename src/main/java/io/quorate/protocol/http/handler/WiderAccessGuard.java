@@ -13,6 +13,7 @@ import io.quorate.server.access.AccessChange;
 import io.quorate.server.access.AccessChange.Origin;
 import io.quorate.server.access.DeletedValueCheck;
 import io.quorate.server.access.GainReport;
+import io.quorate.server.access.KeptAccess;
 import io.quorate.server.access.ReadGains;
 import io.quorate.server.access.RequeuedItems;
 import io.quorate.server.access.SetupGains;
@@ -249,6 +250,19 @@ public final class WiderAccessGuard {
     }
     return withConditions(
         options, before, List.of(new Command.Condition(path, new CheckedAcl(etag, requested))));
+  }
+
+  /** Rejects an ACL that takes read or write from an identity which would keep it below. */
+  public void checkKeptAccess(WriteOptions options, Command.SetAcl set) {
+    State before = stateReader.linearizableState();
+    if (IdempotencyKeys.isRetry(options.idempotencyKey(), before)
+        || !(predict(options, before, set).orElse(null) instanceof State after)) {
+      return;
+    }
+    var kept = new KeptAccess(before, after, set.path());
+    if (kept.isPossible() && search(before, kept::exists)) {
+      throw WiderAccessDecision.keptAccess(set.path());
+    }
   }
 
   /** Checks the ACLs that {@code operations} set. See {@link #checkGrant}. */

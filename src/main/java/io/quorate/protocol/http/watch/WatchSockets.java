@@ -88,7 +88,8 @@ class WatchSockets {
 
     @Override
     public void admit(ApiRequest request, Map<String, Object> attributes) {
-      attributes.put(CALLER_ATTRIBUTE, httpAuthenticator.authenticateAndAdmit(request));
+      HttpCaller caller = httpAuthenticator.authenticateAndAdmit(request);
+      attributes.put(CALLER_ATTRIBUTE, caller);
       if (hasWatchParameters(request)) {
         clearanceGuard.require(request, Clearance.PUBLIC_READ);
         RequestTarget target = RequestTarget.parse(request, route);
@@ -99,7 +100,7 @@ class WatchSockets {
         // The client may write as soon as it has the response, before the socket subscribes.
         attributes.put(
             WATCH_ATTRIBUTE,
-            RequestThread.await(streams.fixStart(WatchRequest.of(request, target))));
+            RequestThread.await(streams.fixStart(WatchRequest.of(request, target), caller)));
       }
       String token = request.getHeader("Quorate-Session");
       if (token != null) {

@@ -1,14 +1,19 @@
 package io.quorate.protocol.http.watch;
 
 import io.quorate.config.MemberConfiguration;
+import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.connection.VirtualThreadExecutor;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
+import io.quorate.protocol.http.exchange.RequestWork;
+import io.quorate.protocol.http.handler.ViewReader;
 import io.quorate.protocol.http.watch.WatchMessages.Detail;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
+import io.quorate.server.history.PathPermissions;
 import io.quorate.server.history.PinnedStates;
+import io.quorate.server.history.ReadView;
 import io.quorate.server.overload.ClientMemory.Kind;
 import io.quorate.server.overload.ClientMemoryBudget;
 import io.quorate.server.watch.WatchTable;
@@ -26,7 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.stereotype.Component;
@@ -75,15 +80,13 @@ final class WatchStreams implements SmartLifecycle {
   }
 
   /** Fixes the start of a watch whose stream opens later, so that it misses no write meanwhile. */
-  CompletableFuture<WatchRequest> fixStart(WatchRequest watch) {
+  CompletableFuture<WatchRequest> fixStart(WatchRequest watch, HttpCaller caller) {
     if (watch.interest().since() != null) {
       return CompletableFuture.completedFuture(watch);
     }
-    return whenReady(
-        watch.interest(),
-        state ->
-            new WatchRequest(
-                watch.interest(), watch.detail(), watch.clusterId(), watches.dispatchedState()));
+    return whenReady(watch.interest(), caller)
+        .thenApply(
+            start -> new WatchRequest(watch.interest(), watch.detail(), watch.clusterId(), start));
   }
 
   /**
@@ -118,17 +121,16 @@ final class WatchStreams implements SmartLifecycle {
         .hasCapacityFor(ZnodeWatchStream.OVERHEAD_BYTES)) {
       return CompletableFuture.failedFuture(tooManyStreams());
     }
-    if (start != null) {
-      return CompletableFuture.completedFuture(
-          Optional.of(ZnodeWatchStream.openAt(start, sources, interest, reader, sink)));
-    }
-    return whenReady(
-        interest,
+    CompletableFuture<State> ready =
+        start != null ? CompletableFuture.completedFuture(start) : whenReady(interest, caller);
+    return ready.thenApply(
         state -> {
-          if (since != null && since.zxid() > state.zxid()) {
-            return Optional.empty();
+          if (since == null) {
+            return Optional.of(ZnodeWatchStream.openAt(state, sources, interest, reader, sink));
           }
-          return ZnodeWatchStream.open(sources, interest, reader, sink);
+          return since.zxid() > state.zxid()
+              ? Optional.empty()
+              : ZnodeWatchStream.open(sources, interest, reader, sink);
         });
   }
 
@@ -140,17 +142,58 @@ final class WatchStreams implements SmartLifecycle {
         && interest.scope() != WatchTable.Scope.SUBTREE_WITH_ACLS;
   }
 
-  /** Calls {@code action} once this member's state is recent enough for {@code interest}. */
-  private <T> CompletableFuture<T> whenReady(WatchSpec interest, Function<State, T> action) {
+  /**
+   * Completes with a dispatched state that is recent enough for {@code interest}, and in which the
+   * caller may start it.
+   */
+  private CompletableFuture<State> whenReady(WatchSpec interest, HttpCaller caller) {
     EventPosition since = interest.since();
     long minZxid = since == null ? 0 : since.zxid();
     // A new snapshot replaces whatever the client has seen, so it is as fresh as a default read.
     boolean needsQuorum =
         since == null ? interest.snapshot() : minZxid > coordinator.state().zxid();
-    CompletableFuture<State> ready =
-        coordinator.read(needsQuorum ? Consistency.LINEARIZABLE : new Consistency.Session(minZxid));
+    return dispatchedState(
+            needsQuorum ? Consistency.LINEARIZABLE : new Consistency.Session(minZxid))
+        .thenCompose(
+            state ->
+                !interest.isNew() || ViewReader.mayRead(caller, interest.path(), state)
+                    ? CompletableFuture.completedFuture(state)
+                    : authorizeSlowly(state, interest, caller));
+  }
+
+  private CompletableFuture<State> dispatchedState(Consistency consistency) {
+    CompletableFuture<State> read = coordinator.read(consistency);
     // Open on this thread if possible, so that a subsequent ping covers this stream.
-    return ready.isDone() ? ready.thenApply(action) : ready.thenApplyAsync(action, executor);
+    return read.isDone()
+        ? read.thenApply(state -> watches.dispatchedState())
+        : read.thenApplyAsync(state -> watches.dispatchedState(), executor);
+  }
+
+  /** Searches the subtree. This member may lag, so only a linearizable state can deny the watch. */
+  private CompletableFuture<State> authorizeSlowly(
+      State local, WatchSpec interest, HttpCaller caller) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          if (mayWatch(local, interest, caller)) {
+            return local;
+          }
+          State latest = RequestThread.await(dispatchedState(Consistency.LINEARIZABLE));
+          if (mayWatch(latest, interest, caller)) {
+            return latest;
+          }
+          throw Problems.noAuth("not allowed to read " + interest.path(), caller)
+              .with("path", interest.path().toString())
+              .atZxid(latest.zxid());
+        },
+        executor);
+  }
+
+  private static boolean mayWatch(State state, WatchSpec interest, HttpCaller caller) {
+    var permissions = new PathPermissions(state, caller.identities());
+    Supplier<Boolean> search = () -> permissions.mayReadBelow(ReadView.of(state), interest.path());
+    return ViewReader.mayRead(caller, interest.path(), state)
+        || (interest.scope().coversChildren()
+            && RequestWork.compute(state.tree().weightBytes(), search));
   }
 
   static Problem tooManyStreams() {

@@ -14,6 +14,7 @@ import io.quorate.state.Precondition;
 import io.quorate.state.Readers;
 import io.quorate.state.RecipeZnodes;
 import io.quorate.state.State;
+import io.quorate.state.apply.AclInheritance;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
@@ -39,6 +40,10 @@ final class CopyPlanner {
   private final ZPath from;
   private final ZPath to;
   private final long nowMs;
+
+  /** What the copy of an open znode gets. */
+  private final Acl aclForOpen;
+
   private final SubtreePlanner planner;
   private final List<Command.Op> copyOperations;
   private final List<Command.Op> deletions = new ArrayList<>();
@@ -90,6 +95,10 @@ final class CopyPlanner {
     if (root == null) {
       throw Problems.noNode(from).atZxid(state.zxid());
     }
+    // Between equally private folders, an open znode is public on purpose.
+    Acl destination = AclInheritance.predict(state, List.of(), to.parent());
+    Acl source = AclInheritance.predict(state, List.of(), from.parent());
+    aclForOpen = destination.equals(source) ? Acl.OPEN : destination;
     add(state, caller, from, root, parents);
     state
         .tree()
@@ -115,7 +124,8 @@ final class CopyPlanner {
       return;
     }
     bytes += node.data().map(data -> (long) data.size()).orElse(0L);
-    Acl acl = state.effectiveAcl(path, node); // the copy of an item may be outside any queue
+    Acl original = state.effectiveAcl(path, node); // the copy of an item may be outside any queue
+    Acl acl = original.equals(Acl.OPEN) ? aclForOpen : original;
     aclChars += acl == Acl.OPEN ? 0 : acl.chars();
     if (bytes + aclChars > MAX_BYTES) {
       throw Problem.tooLarge(

@@ -148,33 +148,15 @@ final class ReadViews {
    * caller may read something at {@code root}. An empty result would claim that nothing is there.
    */
   static void requireAnyReadable(ReadView view, HttpCaller caller, ZPath root, Extent extent) {
+    var permissions = new PathPermissions(view.currentState(), caller.identities());
     boolean mayRead =
-        new PathPermissions(view.currentState(), caller.identities()).mayRead(root)
-            || (extent == Extent.SUBTREE && mayReadBelow(view, caller, root));
+        permissions.mayRead(root)
+            || (extent == Extent.SUBTREE
+                && RequestWork.compute(
+                    view.tree().weightBytes(), () -> permissions.mayReadBelow(view, root)));
     if (!mayRead) {
       throw readDenied(view, caller, root);
     }
-  }
-
-  private static boolean mayReadBelow(ReadView view, HttpCaller caller, ZPath root) {
-    State state = view.currentState();
-    var permissions = new PathPermissions(state, caller.identities());
-    return state.policies().within(root).anyMatch(policy -> permissions.mayRead(policy.path()))
-        || RequestWork.compute(
-            view.tree().weightBytes(), () -> hasReadableDescendant(view, caller, root));
-  }
-
-  private static boolean hasReadableDescendant(ReadView view, HttpCaller caller, ZPath root) {
-    boolean[] found = {false};
-    view.tree()
-        .forEachBelow(
-            root,
-            null,
-            (path, node) -> {
-              found[0] = view.canRead(caller.identities(), path, node);
-              return !found[0];
-            });
-    return found[0];
   }
 
   private static Problem readDenied(ReadView view, HttpCaller caller, ZPath path) {

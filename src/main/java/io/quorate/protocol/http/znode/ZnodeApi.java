@@ -337,7 +337,14 @@ interface ZnodeApi {
       summary = "Replace the ACL of a znode",
       description =
           "Replaces the whole access control list, which needs the admin permission."
-              + " Existing children keep theirs: to protect a subtree, use PUT /policies.")
+              + " To protect a subtree, prefer PUT /policies.")
+  @Api.Param(
+      name = "recursive",
+      description =
+          "With true, each znode below loses what the new ACL does not grant, in one transaction."
+              + " With false, only this znode changes. Without it, the request gets WIDERACCESS if"
+              + " an identity that loses read or write would keep it below.",
+      type = "boolean")
   @Api.ZnodePath
   @Api.ExpectedVersion
   @Api.AllowLockout

@@ -145,9 +145,12 @@ final class ZnodeWrites {
                     .map(state -> state.find(path))
                     .map(Znode::acl));
     lockoutGuard.requireNoLockout(request, target, path, acl);
-    var setAcl = new Command.SetAcl(path, acl, precondition);
+    var setAcl = new Command.SetAcl(path, acl, precondition, target.flag("recursive"));
     WriteOptions options = submitter.writeOptions(request, target, body);
     accessGuard.checkAcls(target, options, List.of(setAcl));
+    if (target.parameter("recursive") == null) {
+      accessGuard.checkKeptAccess(options, setAcl);
+    }
     WriteResult result = submitter.submit(options, setAcl);
     Outcome.Updated updated = (Outcome.Updated) result.outcome();
     Stat stat = updated.stat();

@@ -190,6 +190,11 @@ public final class ZnodeWatchStream {
   /** The watch that a client requests. */
   public record WatchSpec(
       ZPath path, Scope scope, @Nullable EventPosition since, boolean snapshot) {
+    /** False if the watch resumes. A position before the first znode of a snapshot is a start. */
+    public boolean isNew() {
+      return since == null || InitialEvents.countUpTo(since) == 0;
+    }
+
     private boolean includesAcls() {
       return scope == scope.withAcls();
     }

@@ -9,6 +9,8 @@ import io.quorate.backup.BackupFile;
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
+import io.quorate.protocol.http.exchange.ProxyHeaders;
+import io.quorate.server.Localhost;
 import io.quorate.state.Command;
 import io.quorate.state.Migration;
 import io.quorate.state.MirroredTree;
@@ -55,6 +57,16 @@ class DefaultOperatorsHttpTest {
     assertCopiesAreDenied();
     assertThat(team().get("/backup").text()).contains("hunter2");
     assertCopiesAreServed(team());
+  }
+
+  @Test
+  void clientBehindAProxyOrASidecarIsNoOperator() {
+    for (String header : ProxyHeaders.NAMES) {
+      assertThat(visitor().with(header, "http").get("/backup").status()).as(header).isEqualTo(403);
+    }
+    assertThat(visitor().get("/backup").status()).isEqualTo(200);
+    assertThat(Localhost.isAddress("127.0.0.6")).isFalse();
+    assertThat(Localhost.isAddress("0:0:0:0:0:0:0:1")).isTrue();
   }
 
   @Test
