@@ -13,16 +13,24 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaCall;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.lang.conditions.ArchConditions;
 import io.quorate.server.QuorateServer;
 import io.quorate.server.env.SystemEnvironment;
 import io.quorate.state.FormatLevel;
+import io.quorate.state.Policies;
+import io.quorate.state.RulePermissions;
+import io.quorate.state.State;
 import io.quorate.state.apply.StateMachine;
+import io.quorate.state.history.History;
+import io.quorate.state.tree.ZnodeTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -221,6 +229,77 @@ class ArchitectureTest {
     assertIndependent(
         "server.recipes",
         List.of("consensus", "storage.checkpoint", "state.codec", "state.bytes", "server.expiry"));
+  }
+
+  /**
+   * The classes of {@code protocol} and {@code query} that search what the caller may not read.
+   * Each must filter its own result through the view.
+   */
+  private static final Map<String, List<String>> UNFILTERED_READERS =
+      Map.of(
+          "rebuild or scan a tree for the view",
+          List.of("ReadViews", "ReplayedReads", "VersionHistory", "ChangesTable", "PathRanges"),
+          "plan or guard a write, which concerns unreadable znodes too",
+          List.of(
+              "CopyPlanner",
+              "RestorePlan",
+              "RestoreScope",
+              "RecordPlanner",
+              "LiveRecipes",
+              "PreviewGuard",
+              "StaleBatchGuard",
+              "WiderAccessGuard",
+              "Registrations",
+              "PurgeController",
+              "SetupDiff",
+              "SetupReader",
+              "SetupReport",
+              "ExistingValueCheck",
+              "ProposedValues"),
+          "estimate a request's memory",
+          List.of("Predictions", "LockRequests", "ServiceController"),
+          "report on the whole cluster",
+          List.of(
+              "AccessChecks", "ContainerCheck", "ZnodeChecks", "ReachSearch", "PolicyController"),
+          "serve DNS, which has no caller",
+          List.of("DnsResponder", "ServiceIndex", "ServiceRecords"));
+
+  @Test
+  void onlyTheCallersViewAuthorizesReads() {
+    check(
+        noClasses()
+            .that()
+            .resideInAnyPackage("io.quorate.protocol..", "io.quorate.query..")
+            .should(accessMethods(State.class, "isAllowed.*|isEventVisibleTo|mayListPolicy"))
+            .orShould(accessMethods(Policies.class, "isAllowed|hides"))
+            .orShould(accessMethods(RulePermissions.class, ".*")));
+  }
+
+  @Test
+  void handlersReadZnodesThroughTheCallersView() {
+    String names =
+        String.join("|", UNFILTERED_READERS.values().stream().flatMap(List::stream).toList());
+    check(
+        noClasses()
+            .that()
+            .resideInAnyPackage("io.quorate.protocol..", "io.quorate.query..")
+            .and()
+            .haveNameNotMatching(".*\\.(" + names + ")(\\$.*)?")
+            .should(accessMethods(State.class, "find|effectiveAcl"))
+            .orShould(accessMethods(History.class, "from|entries|pin"))
+            .orShould(
+                accessMethods(
+                    ZnodeTree.class, "find|contains|children.*|forEach.*|diff|allMatch|sample")));
+  }
+
+  /** Includes method references. */
+  private static ArchCondition<JavaClass> accessMethods(Class<?> owner, String namePattern) {
+    return ArchConditions.accessTargetWhere(
+        DescribedPredicate.describe(
+            owner.getSimpleName() + "." + namePattern,
+            (JavaAccess<?> access) ->
+                access.getTargetOwner().isEquivalentTo(owner)
+                    && access.getName().matches(namePattern)));
   }
 
   /** The Java client's internal packages use only the values and errors of its API. */

@@ -32,7 +32,7 @@ final class ChangeDescriber {
 
   ChangeDescriber(QuerySource source, QueryBudget budget) {
     this.source = source;
-    this.state = source.state();
+    this.state = source.view().state();
     this.budget = budget;
   }
 
@@ -57,11 +57,10 @@ final class ChangeDescriber {
       return ORDINARY; // everything below depends on the value
     }
     budget.chargeWork(node.dataLength());
-    return switch (RecipeZnodes.Content.of(node)) {
+    return switch (RecipeZnodes.contentOf(state.tree(), path, node)) {
       case LAST_GRANT -> LOCK;
       case BARRIER_ROUND -> BARRIER;
-      case QUEUE_SETTINGS ->
-          RecipeZnodes.hasQueueSettings(state.tree(), path, node) ? QUEUE : ORDINARY;
+      case QUEUE_SETTINGS -> QUEUE;
       case EMPTY ->
           RecipeZnodes.isMarker(node.contentType().orElse(null))
               ? CONTAINER
@@ -90,7 +89,7 @@ final class ChangeDescriber {
   }
 
   private boolean isMasked(ZPath path, @Nullable Znode node) {
-    return node != null && source.mask().hides(state, path, node);
+    return node != null && source.view().isMasked(path, node);
   }
 
   private Description ofService(
@@ -108,9 +107,7 @@ final class ChangeDescriber {
     }
     String text =
         depth == 2
-            ? services
-                .instances()
-                .describe(state, source.identities(), path, entry.zxid(), before, after)
+            ? services.instances().describe(source.view(), path, entry.zxid(), before, after)
             : null;
     return text == null ? ORDINARY : new Description("service", text);
   }

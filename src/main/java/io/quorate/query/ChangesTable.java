@@ -11,7 +11,6 @@ import io.quorate.state.history.Change;
 import io.quorate.state.history.EventPosition;
 import io.quorate.state.history.History;
 import io.quorate.state.history.HistoryEntry;
-import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Znode;
 import java.time.Instant;
 import java.util.List;
@@ -75,7 +74,7 @@ final class ChangesTable implements Relation {
     this.columns = columns;
     this.describer = new ChangeDescriber(source, budget);
     this.source = source;
-    this.state = source.state();
+    this.state = source.view().state();
     this.budget = budget;
   }
 
@@ -167,12 +166,12 @@ final class ChangesTable implements Relation {
       budget.reset(mark);
       budget.chargeRow();
       Change change = entry.changes().get(i);
-      String kind = kind(change);
+      String kind = change.action();
       var position = new EventPosition(entry.zxid(), 2 * i);
       Znode node =
           Objects.requireNonNull(change.after() == null ? change.before() : change.after());
       if (kind != null
-          && mayRead(change, node, position)
+          && source.view().mayRead(change.path(), node, position)
           && !sink.accept(column -> value(column, entry, change, kind, position))) {
         return false;
       }
@@ -180,31 +179,13 @@ final class ChangesTable implements Relation {
     return true;
   }
 
-  private boolean mayRead(Change change, Znode node, EventPosition position) {
-    return state.isAllowedInHistory(Acl.READ, source.identities(), change.path(), node, position);
-  }
-
-  /**
-   * Returns the value of the {@code kind} column, or null for an internal change such as quota
-   * accounting.
-   */
-  private static @Nullable String kind(Change change) {
-    Znode before = change.before();
-    Znode after = change.after();
-    if (before == null || after == null) {
-      return before == null ? "created" : "deleted";
-    }
-    if (before.version() != after.version()) {
-      return "changed";
-    }
-    return before.aversion() != after.aversion() ? "acl" : null;
-  }
-
   private @Nullable Object value(
       int column, HistoryEntry entry, Change change, String kind, EventPosition position) {
     Znode before = change.before();
     Znode after = change.after();
-    if (before != null && after != null && !mayRead(change, before, position)) {
+    if (before != null
+        && after != null
+        && !source.view().mayRead(change.path(), before, position)) {
       before = null;
     }
     return switch (column) {
@@ -218,7 +199,9 @@ final class ChangesTable implements Relation {
       case 7 -> before == null ? null : ZnodeRow.text(source, change.path(), before, budget);
       case 8 -> after == null ? null : ZnodeRow.text(source, change.path(), after, budget);
       case 9 ->
-          entry.changedBy() == null ? null : entry.changedBy().displayName(source.identities());
+          entry.changedBy() == null
+              ? null
+              : entry.changedBy().displayName(source.view().identities());
       case 10 -> state.rules().isSecret(change.path());
       case 11 -> describer.describe(change, entry, before).recipe();
       default -> kind.equals("acl") ? null : describer.describe(change, entry, before).text();

@@ -46,8 +46,9 @@ final class KeysTable implements Relation {
 
   KeysTable(QuerySource source, QueryBudget budget) {
     this.source = source;
-    this.keys = source.state().keys();
-    this.permissions = KeyPermissions.forHttpRead(source.state(), source.identities());
+    this.keys = source.view().state().keys();
+    this.permissions =
+        KeyPermissions.forHttpRead(source.view().state(), source.view().identities());
     this.budget = budget;
   }
 
@@ -108,12 +109,12 @@ final class KeysTable implements Relation {
   private @Nullable Object value(int column, KeyValue key) {
     return switch (column) {
       case 0 -> text(key.key());
-      case 1 -> source.mask().hides(source.state(), key) ? null : text(key.value());
+      case 1 -> source.view().isMasked(key) ? null : text(key.value());
       case 2 -> key.version();
       case 3 -> key.createRevision();
       case 4 -> key.modRevision();
       case 5 -> key.lease();
-      default -> source.state().rules().isSecret(key.key());
+      default -> source.view().state().rules().isSecret(key.key());
     };
   }
 

@@ -32,12 +32,14 @@ final class PathRanges {
   private final Set<ZPath> parents = new LinkedHashSet<>();
   private final List<String> prefixes = new ArrayList<>();
 
+  private boolean isFullScan;
+
   private PathRanges(State state) {
     this.state = state;
   }
 
-  /** Returns the most selective access path among {@code filters}, or null if none applies. */
-  static @Nullable PathRanges of(List<Filter> filters, State state, IndexResolver resolver) {
+  /** Returns the most selective access path among {@code filters}, or else a full scan. */
+  static PathRanges of(List<Filter> filters, State state, IndexResolver resolver) {
     PathRanges best = null;
     for (Filter filter : filters) {
       PathRanges ranges = of(filter, state, resolver);
@@ -45,7 +47,14 @@ final class PathRanges {
         best = ranges;
       }
     }
-    return best;
+    return best == null ? fullScan(state) : best;
+  }
+
+  private static PathRanges fullScan(State state) {
+    var all = new PathRanges(state);
+    all.isFullScan = true;
+    all.znodes.add(ZPath.ROOT);
+    return all;
   }
 
   interface IndexResolver {
@@ -132,6 +141,13 @@ final class PathRanges {
       if (node != null && !visitor.visit(path, node)) {
         return false;
       }
+    }
+    if (isFullScan) {
+      state
+          .tree()
+          .forEachBelow(
+              ZPath.ROOT, null, (path, node) -> shouldContinue.value = visitor.visit(path, node));
+      return shouldContinue.value;
     }
     for (ZPath parent : parents) {
       state

@@ -68,7 +68,8 @@ public record Query(String sql, List<@Nullable Object> parameters) {
               rows.add(values);
               return true;
             });
-    String gap = compiler.missesDroppedRows ? ChangesTable.describeGap(source.state()) : null;
+    String gap =
+        compiler.missesDroppedRows ? ChangesTable.describeGap(source.view().state()) : null;
     return new Result(relation.columns(), rows, !isComplete || gap != null, gap, bytes[0]);
   }
 

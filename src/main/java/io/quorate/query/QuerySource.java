@@ -1,8 +1,6 @@
 package io.quorate.query;
 
-import io.quorate.security.auth.SecretMask;
-import io.quorate.state.State;
-import io.quorate.state.tree.Identity;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.time.Instant;
@@ -12,18 +10,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The data that a query runs against.
  *
- * @param identities the client's identities; rows that they may not read are invisible
- * @param mask selects the values that read as null. The tables apply it, so no expression can
- *     observe a masked value
+ * @param view has the visible rows. A value that it masks reads as null, so no expression can
+ *     observe it
  * @param now the value of {@code now()} in the query
  */
-public record QuerySource(
-    State state,
-    List<Identity> identities,
-    SecretMask mask,
-    Instant now,
-    Cluster cluster,
-    Services services) {
+public record QuerySource(CallerView view, Instant now, Cluster cluster, Services services) {
 
   /**
    * Service discovery, as this member is configured.
@@ -36,12 +27,7 @@ public record QuerySource(
   public interface InstanceDescriber {
     /** Returns null if the znode is no instance. */
     @Nullable String describe(
-        State state,
-        List<Identity> reader,
-        ZPath path,
-        long zxid,
-        @Nullable Znode before,
-        @Nullable Znode after);
+        CallerView view, ZPath path, long zxid, @Nullable Znode before, @Nullable Znode after);
   }
 
   /**

@@ -7,7 +7,6 @@ import static io.quorate.query.value.SqlType.TIMESTAMP;
 import io.quorate.query.PathRanges.Index;
 import io.quorate.query.syntax.QueryException;
 import io.quorate.query.value.SqlType;
-import io.quorate.security.auth.AclView;
 import io.quorate.state.Session;
 import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
@@ -72,7 +71,7 @@ final class Tables {
 
   Tables(QuerySource source, QueryBudget budget) {
     this.source = source;
-    this.state = source.state();
+    this.state = source.view().state();
     this.budget = budget;
   }
 
@@ -108,8 +107,8 @@ final class Tables {
   }
 
   /**
-   * Scans the znodes that {@code filters} select, by index if possible and otherwise by a full
-   * scan.
+   * Scans the readable znodes that {@code filters} select, by index if possible and otherwise by a
+   * full scan.
    */
   private boolean forEach(
       List<Relation.Filter> filters, PathRanges.IndexResolver resolver, ZnodeTree.Visitor visitor) {
@@ -118,27 +117,9 @@ final class Tables {
         (path, node) -> {
           budget.reset(mark);
           budget.chargeRow();
-          return visitor.visit(path, node);
+          return !source.view().mayRead(path, node) || visitor.visit(path, node);
         };
-    PathRanges ranges = PathRanges.of(filters, state, resolver);
-    if (ranges != null) {
-      return ranges.forEach(budgetedVisitor);
-    }
-    boolean[] shouldContinue = {
-      budgetedVisitor.visit(ZPath.ROOT, java.util.Objects.requireNonNull(state.find(ZPath.ROOT)))
-    };
-    if (shouldContinue[0]) {
-      state
-          .tree()
-          .forEachBelow(
-              ZPath.ROOT,
-              null,
-              (path, node) -> {
-                shouldContinue[0] = budgetedVisitor.visit(path, node);
-                return shouldContinue[0];
-              });
-    }
-    return shouldContinue[0];
+    return PathRanges.of(filters, state, resolver).forEach(budgetedVisitor);
   }
 
   private final class ZnodesTable implements Relation {
@@ -156,11 +137,7 @@ final class Tables {
     public boolean forEach(List<Filter> filters, Sink sink) {
       var row = new ZnodeRow(source, budget);
       return Tables.this.forEach(
-          filters,
-          ZnodeRow::indexOf,
-          (path, node) ->
-              !state.isAllowed(Acl.READ, source.identities(), path, node)
-                  || sink.accept(row.moveTo(path, node)));
+          filters, ZnodeRow::indexOf, (path, node) -> sink.accept(row.moveTo(path, node)));
     }
   }
 
@@ -187,13 +164,7 @@ final class Tables {
     }
 
     private boolean emitEntries(ZPath path, Znode node, Sink sink) {
-      if (!state.isAllowed(Acl.READ, source.identities(), path, node)) {
-        return true;
-      }
-      boolean isAdmin = state.isAllowed(Acl.ADMIN, source.identities(), path, node);
-      Acl acl = state.effectiveAcl(path, node);
-      Acl visibleAcl = isAdmin ? acl : AclView.masked(acl);
-      for (Acl.Entry entry : visibleAcl.entries()) {
+      for (Acl.Entry entry : source.view().acl(path, node).entries()) {
         budget.chargeRow();
         var values =
             new Object[] {path.toString(), entry.scheme(), entry.id(), permissions(entry.perms())};

@@ -109,7 +109,7 @@ final class ZnodeRow implements Relation.Row {
       case 1 -> path.isRoot() ? null : path.parent().toString();
       case 2 -> path.name();
       case 3 -> (long) path.depth();
-      case 4 -> data(source, path, znode);
+      case 4 -> source.view().data(path, znode);
       case 5 -> text(znode);
       case 6 -> json(znode);
       case 7 -> (long) znode.dataLength();
@@ -125,7 +125,7 @@ final class ZnodeRow implements Relation.Row {
       case 17 -> (long) znode.numChildren();
       case 18 -> znode.lifetime() instanceof Lifetime.Ttl ttl ? ttl.ttlMs() : null;
       case 19 -> RecipeZnodes.valueType(znode).orElse(null);
-      case 20 -> source.state().rules().isSecret(path);
+      case 20 -> source.view().state().rules().isSecret(path);
       default -> throw new IllegalArgumentException("column " + column);
     };
   }
@@ -138,13 +138,9 @@ final class ZnodeRow implements Relation.Row {
     return text;
   }
 
-  private static @Nullable Bytes data(QuerySource source, ZPath path, Znode node) {
-    return source.mask().hides(source.state(), path, node) ? null : node.data().orElse(null);
-  }
-
   /** Decodes the data of {@code node}. Returns null if the data is absent, masked or not UTF-8. */
   static @Nullable String text(QuerySource source, ZPath path, Znode node, QueryBudget budget) {
-    Bytes data = data(source, path, node);
+    Bytes data = source.view().data(path, node);
     if (data == null) {
       return null;
     }

@@ -1,9 +1,10 @@
 package io.quorate.server;
 
+import io.quorate.security.auth.CallerView;
+import io.quorate.security.auth.DisclosedPaths;
 import io.quorate.state.ApplyResult;
 import io.quorate.state.Command;
 import io.quorate.state.CommandTraversal;
-import io.quorate.state.DisclosedPaths;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.Outcome;
 import io.quorate.state.Outcome.MultiRejected;
@@ -46,7 +47,7 @@ final class RedundantCreates {
     if (node == null
         || node.czxid() > result.zxid()
         || !DisclosedPaths.disclosesExistence(
-            state, submission.author().identities(), path, node)) {
+            CallerView.of(state, submission.author().identities()), path)) {
       return result;
     }
     var exists =

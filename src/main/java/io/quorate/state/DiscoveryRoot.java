@@ -11,12 +11,19 @@ public final class DiscoveryRoot {
   public static final ZPath PATH = ZPath.of("/zookeeper/discovery");
   public static final Acl NO_ACCESS = new Acl(List.of(new Acl.Entry(0, "world", "anyone")));
 
+  private static final ZPath PARENT = PATH.parent();
+
   private DiscoveryRoot() {}
 
   /** Whether it exists, and no client has ever been able to create znodes below it. */
   public static boolean isTrusted(ZnodeTree tree) {
     Znode node = tree.find(PATH);
     return node != null && node.aversion() == 0 && node.acl().equals(NO_ACCESS);
+  }
+
+  /** Whether it is trusted, and among the children of {@code parent}. */
+  public static boolean isChildOf(ZPath parent, ZnodeTree tree) {
+    return parent.equals(PARENT) && isTrusted(tree);
   }
 
   /** Whether the subtree holds the members' records, and so no data of a client. */

@@ -1,6 +1,7 @@
 package io.quorate.state;
 
 import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
@@ -42,6 +43,10 @@ public record LastGrant(long grantedMs, String owner) {
     } catch (DateTimeException e) {
       return Optional.empty();
     }
+  }
+
+  public static Optional<LastGrant> at(State state, ZPath lock) {
+    return Optional.ofNullable(state.find(lock)).flatMap(LastGrant::of);
   }
 
   public Bytes data() {

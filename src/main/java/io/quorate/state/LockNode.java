@@ -1,6 +1,7 @@
 package io.quorate.state;
 
 import io.quorate.state.tree.ZPath;
+import io.quorate.state.tree.Znode;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -290,6 +291,11 @@ public record LockNode(
 
   public ZPath path() {
     return lockPath.child(name);
+  }
+
+  /** Returns null once this lock node is deleted, even if another znode has its path. */
+  public @Nullable Znode znodeIn(State state) {
+    return state.find(path()) instanceof Znode node && node.czxid() == fencingToken ? node : null;
   }
 
   @Override

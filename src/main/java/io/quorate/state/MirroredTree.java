@@ -70,7 +70,7 @@ public final class MirroredTree {
   }
 
   /** Returns {@code state} without the credentials with which its mirror reads the source. */
-  static State withoutLogin(State state) {
+  public static State withoutLogin(State state) {
     Znode mirror = state.find(MIRROR);
     if (mirror == null || root(mirror) == null) {
       return state;

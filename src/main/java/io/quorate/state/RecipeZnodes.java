@@ -141,6 +141,13 @@ public final class RecipeZnodes {
         || hasItemFolder(tree, path, node);
   }
 
+  /** Like {@link Content#of}, but a client's value that only looks like settings is a value. */
+  public static Content contentOf(ZnodeTree tree, ZPath path, Znode node) {
+    Content content = Content.of(node);
+    boolean isLookalike = content == Content.QUEUE_SETTINGS && !hasQueueSettings(tree, path, node);
+    return isLookalike ? Content.VALUE : content;
+  }
+
   /** Whether {@code node} is listed as a queue. That includes idle queues without markers. */
   public static boolean isQueue(ZnodeTree tree, ZPath path, Znode node) {
     return Content.of(node) == Content.QUEUE_SETTINGS || hasItemFolder(tree, path, node);

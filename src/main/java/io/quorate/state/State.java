@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -244,10 +245,13 @@ public record State(
     return isAllowedInHistory(perms, identities, path, PastRead.of(version, position));
   }
 
-  /** Checks only the restrictions that apply to every past version at {@code path}. */
-  public boolean isAllowedInHistory(int perms, List<Identity> identities, ZPath path) {
+  /** Whether the policy, the znode and the last ACL of each deleted znode grant {@code perms}. */
+  public boolean isAllowedOnAllVersions(int perms, List<Identity> identities, ZPath path) {
     var now = new PastRead(Acl.OPEN, null, EventPosition.after(zxid()));
-    return isAllowedInHistory(perms, identities, path, now);
+    Predicate<Acl> grants = acl -> acl.allows(perms, identities);
+    return isAllowedInHistory(perms, identities, path, now)
+        && history.allLastAclsMatch(path, grants)
+        && kept.allLastAclsMatch(path, grants);
   }
 
   private boolean isAllowedInHistory(

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.quorate.cli.client.Secrets;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.znode.RestorePlans;
-import io.quorate.server.history.ReadView;
 import io.quorate.state.Command;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
@@ -153,7 +152,7 @@ class ConfirmedRestoreTest extends RecipeTestBase {
     set("/shop/rate", "old");
     State old = server.member.coordinator().state();
     set("/shop/rate", "bad");
-    var view = new ReadView(old.tree(), old.zxid(), server.member.coordinator().state());
+    var view = RestorePlans.target(old, server.member.coordinator().state());
     List<Command.Op> plan = RestorePlans.confirmed(view, ZPath.of("/shop"));
     set("/shop/rate", "theirs");
 
@@ -168,7 +167,7 @@ class ConfirmedRestoreTest extends RecipeTestBase {
     set("/shop/rate", "1");
     State old = server.member.coordinator().state();
     set("/shop/new", "previewed");
-    var view = new ReadView(old.tree(), old.zxid(), server.member.coordinator().state());
+    var view = RestorePlans.target(old, server.member.coordinator().state());
     List<Command.Op> plan = RestorePlans.confirmed(view, ZPath.of("/shop"));
     set("/shop/new", "theirs");
 

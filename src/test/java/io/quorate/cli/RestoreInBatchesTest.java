@@ -6,7 +6,6 @@ import com.sun.net.httpserver.HttpServer;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.znode.RestorePlans;
-import io.quorate.server.history.ReadView;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.Outcome;
@@ -102,7 +101,7 @@ class RestoreInBatchesTest extends RecipeTestBase {
     State old = server.member.coordinator().state();
     set("/paused/quiet", "bad");
     set("/paused/busy", "bad");
-    var view = new ReadView(old.tree(), old.zxid(), server.member.coordinator().state());
+    var view = RestorePlans.target(old, server.member.coordinator().state());
     var batch = RestorePlans.guardedBatch(view, ZPath.of("/paused"));
 
     set("/paused/busy", "worse");

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.cli.MockMember.MockResponse;
 import io.quorate.protocol.http.znode.RestorePlans;
-import io.quorate.server.history.ReadView;
 import io.quorate.state.Command;
 import io.quorate.state.RecipeZnodes;
 import io.quorate.state.State;
@@ -268,7 +267,7 @@ class SubtreeRestoreTest extends RecipeTestBase {
     set("/shop/new", "x");
     lock("/shop/new/lock").release();
     lock("/shop/locks/busy").release();
-    var target = new ReadView(past.tree(), past.zxid(), server.member.coordinator().state());
+    var target = RestorePlans.target(past, server.member.coordinator().state());
     List<Command.Op> plan = RestorePlans.operations(target, ZPath.of("/shop"));
 
     lock("/shop/locks/busy");

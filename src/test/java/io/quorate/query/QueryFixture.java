@@ -2,6 +2,7 @@ package io.quorate.query;
 
 import io.quorate.query.Query.Result;
 import io.quorate.query.syntax.QueryException;
+import io.quorate.security.auth.CallerView;
 import io.quorate.security.auth.SecretMask;
 import io.quorate.server.discovery.InstanceChanges;
 import io.quorate.state.ClusterSettings;
@@ -89,7 +90,9 @@ final class QueryFixture {
 
   Result execute(
       List<Identity> identities, QueryLimits limits, String sql, @Nullable Object... parameters) {
-    var source = new QuerySource(state, identities, SecretMask.ALL, NOW, CLUSTER, SERVICES);
+    var source =
+        new QuerySource(
+            CallerView.of(state, identities).masking(SecretMask.ALL), NOW, CLUSTER, SERVICES);
     var result = new CompletableFuture<Result>();
     Thread thread =
         new Thread(

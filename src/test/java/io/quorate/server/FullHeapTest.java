@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.env.SystemEnvironment;
-import io.quorate.server.history.ReadView;
 import io.quorate.server.limit.HeapSize;
 import io.quorate.server.limit.HeapTooSmallException;
 import io.quorate.server.limit.HeapUsage;
@@ -35,6 +35,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
@@ -162,11 +163,7 @@ class FullHeapTest {
         .installSnapshot(
             coordinator.appliedIndex(), new byte[] {1}, new ByteArrayInputStream(snapshot));
     await().until(() -> replicator.durableIndex() > 0);
-    server
-        .pinnedStates()
-        .pin(
-            new ReadView(
-                coordinator.state().tree(), coordinator.state().zxid(), coordinator.state()));
+    server.pinnedStates().pin(CallerView.of(coordinator.state(), List.of()));
     var oldTree = new WeakReference<>(coordinator.state().tree());
     var oldKeys = new WeakReference<>(coordinator.state().keys().keys());
     var mayLoad = new CompletableFuture<Boolean>();

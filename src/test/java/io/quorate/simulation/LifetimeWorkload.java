@@ -3,7 +3,7 @@ package io.quorate.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.http.znode.RestorePlans;
-import io.quorate.server.history.ReadView;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.Command;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
@@ -12,6 +12,7 @@ import io.quorate.state.Submission;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
@@ -54,7 +55,10 @@ final class LifetimeWorkload implements Workload {
           node, Author.ANYONE, ZnodeWorkload.put(FIXED_CHILD, Bytes.EMPTY, Lifetime.PERSISTENT));
     } else if (requests.oneIn(4)) {
       long zxid = Math.min(state.zxid(), requests.pickRecent(changeZxids, 4));
-      node.server().pinnedStates().at(zxid, state).ifPresent(past -> restore(node, past));
+      node.server()
+          .pinnedStates()
+          .at(zxid, CallerView.of(state, List.of(Identity.SUPER)))
+          .ifPresent(past -> restore(node, past));
     } else {
       ZPath path = requests.oneIn(3) ? FOLDER : LEAF;
       Znode read = state.find(path);
@@ -89,13 +93,13 @@ final class LifetimeWorkload implements Workload {
   }
 
   /** In the state from which it was planned, a restore must produce the past. */
-  private void restore(Node node, ReadView past) {
+  private void restore(Node node, CallerView past) {
     List<Command.Op> plan = RestorePlans.operations(past, FOLDER);
-    Map<ZPath, Entry> restored = entriesOf(past.currentState().tree());
+    Map<ZPath, Entry> restored = entriesOf(past.state().tree());
     plan.forEach(op -> assertThat(apply(op, restored)).as("success of %s", op).isTrue());
     assertThat(lastingContent(restored))
         .as("restored znodes")
-        .isEqualTo(lastingContent(entriesOf(past.tree())));
+        .isEqualTo(lastingContent(entriesOf(past.unfilteredTree())));
     if (plan.stream().anyMatch(Command.Put.class::isInstance)) {
       requests.trace.count(RareBranch.LIFETIME_RESTORED);
     }

@@ -3,6 +3,7 @@ package io.quorate.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.backup.BackupFile;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.server.history.KeptKeys;
@@ -14,6 +15,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -96,9 +98,9 @@ final class ReadWorkload implements Workload {
     requests.trace.add("member " + node.id() + " reads zxid " + zxid + " at " + state.zxid());
     node.server()
         .pinnedStates()
-        .at(zxid, state)
+        .at(zxid, CallerView.of(state, List.of()))
         .ifPresentOrElse(
-            view -> checkPast(view.tree(), zxid, state),
+            view -> checkPast(view.unfilteredTree(), zxid, state),
             () -> requests.trace.count(RareBranch.PAST_GONE));
     if (KeptTrees.subtreeAt(state, ZnodeWorkload.ROOT, zxid)
         instanceof KeptTrees.Found(ZnodeTree tree)) {

@@ -3,9 +3,8 @@ package io.quorate.migration.mirror;
 import io.quorate.migration.mirror.KeyFeedApi.PurgeList;
 import io.quorate.migration.mirror.KeyFeedApi.PurgeTarget;
 import io.quorate.migration.mirror.KeyFeedApi.WithheldPurge;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.Command;
-import io.quorate.state.NamePermissions;
-import io.quorate.state.Policies;
 import io.quorate.state.State;
 import io.quorate.state.kept.PurgeRecord;
 import io.quorate.state.mvcc.KeyRange;
@@ -49,24 +48,18 @@ final class MirroredPurges {
 
   /** A restricted znode is named by the listing of its parent. */
   private static boolean maySeeName(State state, List<Identity> reader, ZPath path) {
+    CallerView view = CallerView.of(state, reader);
     return path.isRoot()
-        || mayRead(state, reader, path)
-        || (state.find(path) != null && mayRead(state, reader, path.parent()));
+        || view.maySeeNameWithinPolicy(path)
+        || (state.find(path) != null && view.maySeeNameWithinPolicy(path.parent()));
   }
 
   private static ZPath readableAncestor(State state, List<Identity> reader, ZPath path) {
     ZPath ancestor = state.nearestExisting(path.parent());
-    while (!ancestor.isRoot() && !mayRead(state, reader, ancestor)) {
+    while (!ancestor.isRoot() && !CallerView.of(state, reader).maySeeNameWithinPolicy(ancestor)) {
       ancestor = ancestor.parent();
     }
     return ancestor;
-  }
-
-  /** The path of a policy is public to the clients that it lets read. */
-  private static boolean mayRead(State state, List<Identity> reader, ZPath path) {
-    Policies.Policy policy = state.policies().nearest(path);
-    return NamePermissions.maySeeWithin(
-        state, reader, path, policy == null ? ZPath.ROOT : policy.path());
   }
 
   private static PurgeTarget write(PurgeRecord purge) {

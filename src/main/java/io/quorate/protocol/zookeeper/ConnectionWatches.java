@@ -1,10 +1,11 @@
 package io.quorate.protocol.zookeeper;
 
+import io.quorate.security.auth.CallerView;
+import io.quorate.security.auth.DisclosedPaths;
 import io.quorate.server.overload.FairShares;
 import io.quorate.server.watch.WatchTable;
 import io.quorate.server.watch.WatchTable.Scope;
 import io.quorate.server.watch.WatchTable.Subscription;
-import io.quorate.state.DisclosedPaths;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.RecipeZnodes;
 import io.quorate.state.State;
@@ -171,7 +172,7 @@ final class ConnectionWatches implements WatchTable.Subscriber {
   }
 
   private static int checkReadable(State state, @Nullable ZPath path, List<Identity> caller) {
-    return ReplyEncoder.checkReadable(state, path, caller);
+    return ReplyEncoder.checkReadable(CallerView.of(state, caller), path);
   }
 
   boolean watchData(ZPath path, int mode) {
@@ -274,31 +275,30 @@ final class ConnectionWatches implements WatchTable.Subscriber {
   private boolean restore(
       Request.PreviousWatch watch, long sinceZxid, State state, List<Identity> caller) {
     ZPath path = watch.path();
-    // The events of a hidden path must not depend on whether it exists.
-    boolean isHidden = state.policies().hides(caller, path);
-    Znode node = state.find(path);
-    boolean isMissing = node == null && !isHidden;
+    CallerView view = CallerView.of(state, caller);
+    boolean isMissing = view.isAbsent(path);
     // An unreadable znode always fires: firing only after a change would reveal that it had
     // changed.
-    boolean readable = ReplyEncoder.checkReadable(state, path, node, caller) == 0;
+    Znode node = DisclosedPaths.find(view, path);
     return switch (watch.kind()) {
       case DATA -> {
         boolean isUnchanged = node != null && node.mzxid() <= sinceZxid;
-        if (readable && (isUnchanged || LatchWatches.isPredecessor(path, node, session, state))) {
+        if (isUnchanged || LatchWatches.isPredecessor(path, node, session, state)) {
           yield watchData(path, STANDARD);
         }
         sink.onEvent(isMissing ? NODE_DELETED : NODE_DATA_CHANGED, path, CATCH_UP_ZXID, state);
         yield true;
       }
       case EXISTS -> {
-        if (node == null || isHidden) {
+        // The events of a hidden path must not depend on whether it exists.
+        if (isMissing || view.hides(path)) {
           yield watchData(path, STANDARD);
         }
         sink.onEvent(NODE_CREATED, path, CATCH_UP_ZXID, state);
         yield true;
       }
       case CHILDREN -> {
-        if (node != null && readable && node.pzxid() <= sinceZxid) {
+        if (node != null && node.pzxid() <= sinceZxid) {
           yield watchChildren(path, STANDARD);
         }
         sink.onEvent(isMissing ? NODE_DELETED : NODE_CHILDREN_CHANGED, path, CATCH_UP_ZXID, state);
@@ -354,7 +354,7 @@ final class ConnectionWatches implements WatchTable.Subscriber {
     boolean isDeletion = event.kind() == TreeEvent.Kind.DELETED;
     boolean isRecipeZnode =
         RecipeZnodes.ownerOfVersion(event.path(), event.node(), after.level()) != null;
-    boolean isHidden = isRecipeZnode && !after.isEventVisibleTo(identities, event);
+    boolean isHidden = isRecipeZnode && !CallerView.of(after, identities).mayRead(event);
     if (isHidden && !isDeletion) {
       return; // keeps one-time watches: the client may read the version that replaces this one
     }
@@ -376,8 +376,9 @@ final class ConnectionWatches implements WatchTable.Subscriber {
   }
 
   private boolean hadReadPermission(TreeEvent event, State after) {
-    return after.policies().isAllowed(Acl.READ, identities, event.path(), event.acl())
-        || DisclosedPaths.isReadableConfig(after, identities, event.path(), event.acl());
+    CallerView view = CallerView.of(after, identities);
+    return view.may(Acl.READ, event.path(), event.acl())
+        || DisclosedPaths.isReadableConfig(view, event.path(), event.acl());
   }
 
   private boolean hasLostLatchWatch(TreeEvent event, State after) {

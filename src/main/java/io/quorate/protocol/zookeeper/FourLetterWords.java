@@ -3,11 +3,11 @@ package io.quorate.protocol.zookeeper;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.quorate.consensus.Replicator;
 import io.quorate.consensus.Replicator.Progress;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.monitoring.AdminCommands;
 import io.quorate.server.monitoring.AdminCommands.CommandResponse;
 import io.quorate.state.Clearance;
 import io.quorate.state.ClusterSettings;
-import io.quorate.state.NamePermissions;
 import io.quorate.state.State;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
@@ -495,11 +495,9 @@ final class FourLetterWords {
 
   /** Returns the watched paths that {@code caller} may read. */
   private Map<Long, List<ZPath>> watchedBySession(List<Identity> caller) {
-    State state = server.coordinator().state();
+    CallerView view = CallerView.of(server.coordinator().state(), caller);
     Map<Long, List<ZPath>> bySession = copyWatches();
-    bySession.replaceAll(
-        (id, paths) ->
-            paths.stream().filter(path -> NamePermissions.maySee(state, caller, path)).toList());
+    bySession.replaceAll((id, paths) -> paths.stream().filter(view::maySeeName).toList());
     return bySession;
   }
 
@@ -545,7 +543,7 @@ final class FourLetterWords {
     var bySession = new TreeMap<Long, List<String>>();
     var cursor = state.ephemerals().cursor();
     for (int remaining = MAX_LINES; remaining > 0 && cursor.next(); remaining--) {
-      if (NamePermissions.maySee(state, caller, cursor.value())) {
+      if (CallerView.of(state, caller).maySeeName(cursor.value())) {
         bySession
             .computeIfAbsent(cursor.key().sessionId(), id -> new ArrayList<>())
             .add(cursor.value().toString());

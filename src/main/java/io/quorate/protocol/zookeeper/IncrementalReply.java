@@ -3,10 +3,10 @@ package io.quorate.protocol.zookeeper;
 import io.netty.buffer.ByteBuf;
 import io.quorate.protocol.zookeeper.jute.JuteWriter;
 import io.quorate.protocol.zookeeper.jute.OpCode;
-import io.quorate.server.discovery.ListedChildren;
+import io.quorate.security.auth.CallerView;
+import io.quorate.security.auth.DisclosedPaths;
 import io.quorate.state.State;
 import io.quorate.state.State.OwnedPath;
-import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import io.quorate.state.tree.ZnodeTree;
@@ -31,8 +31,7 @@ final class IncrementalReply {
   /** A step ends once it has written this many bytes. */
   private static final int STEP_BYTES = 256 << 10;
 
-  private final State state;
-  private final List<Identity> identities;
+  private final CallerView view;
   private final long sessionId;
   private final long maxBytes;
   private final ChunkedFrame frame;
@@ -63,15 +62,13 @@ final class IncrementalReply {
    */
   IncrementalReply(
       Request request,
-      State state,
-      List<Identity> identities,
+      CallerView view,
       long sessionId,
       int xid,
       long zxid,
       long maxBytes,
       ChunkedFrame frame) {
-    this.state = state;
-    this.identities = identities;
+    this.view = view;
     this.sessionId = sessionId;
     this.maxBytes = maxBytes;
     this.frame = frame;
@@ -100,7 +97,7 @@ final class IncrementalReply {
 
   /** Returns the state from which the read is served. */
   State state() {
-    return state;
+    return view.state();
   }
 
   /** Returns the frame, which is complete once {@link #step} has returned {@code DONE}. */
@@ -110,7 +107,8 @@ final class IncrementalReply {
 
   private Part partFor(Request request) {
     return switch (request) {
-      case Request.GetData get -> () -> writeData(state.find(requirePath(get.path())));
+      case Request.GetData get ->
+          () -> writeData(DisclosedPaths.find(view, requirePath(get.path())));
       case Request.GetChildren get -> new ChildrenPart(get);
       case Request.CountBelow count -> new DescendantCountPart(requirePath(count.path()));
       case Request.Ephemerals ephemerals -> new EphemeralsPart(ephemerals.prefix());
@@ -135,13 +133,13 @@ final class IncrementalReply {
   }
 
   private final class ChildrenPart implements Part {
-    private final ListedChildren children;
+    private final CallerView.Children children;
     private final @Nullable Znode statNode;
 
     ChildrenPart(Request.GetChildren get) {
       ZPath path = requirePath(get.path());
-      Znode node = state.find(path);
-      children = new ListedChildren(state.tree(), path, null, identities);
+      Znode node = DisclosedPaths.find(view, path);
+      children = view.children(path, null);
       statNode = get.withStat() ? node : null;
       frame.buffer().writeInt(node == null ? 0 : children.total(node));
     }
@@ -166,7 +164,7 @@ final class IncrementalReply {
     private int count;
 
     DescendantCountPart(ZPath root) {
-      descendants = state.tree().descendants(root);
+      descendants = view.unfilteredTree().descendants(root);
     }
 
     @Override
@@ -185,7 +183,7 @@ final class IncrementalReply {
   private final class EphemeralsPart implements Part {
     private final String prefix;
     private final ZooVector.Cursor<OwnedPath, ZPath> paths =
-        state.ephemerals().from(new OwnedPath(sessionId, ZPath.ROOT));
+        view.state().ephemerals().from(new OwnedPath(sessionId, ZPath.ROOT));
     private final ByteBuf countBuffer = frame.buffer();
     private final int countIndex = countBuffer.writerIndex();
     private int count;
@@ -243,7 +241,7 @@ final class IncrementalReply {
     private void begin(Request read) {
       ByteBuf out = frame.buffer();
       int start = out.writerIndex();
-      int error = ReplyEncoder.encodeReadInMulti(read, state, identities, sessionId, out);
+      int error = ReplyEncoder.encodeReadInMulti(read, view, sessionId, out);
       if (error == ReplyEncoder.NEEDS_INCREMENTAL) {
         out.writerIndex(start);
         ReplyEncoder.writeReadHeader(read, out);

@@ -33,7 +33,7 @@ final class LatchWatches {
     }
     LockNode successor = WaitQueue.of(state, member.lockPath()).candidateAfter(node.czxid());
     return successor != null
-        && state.find(successor.path()) instanceof Znode successorNode
+        && successor.znodeIn(state) instanceof Znode successorNode
         && successorNode.ephemeralOwner() == session;
   }
 }

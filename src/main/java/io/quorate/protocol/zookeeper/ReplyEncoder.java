@@ -3,9 +3,8 @@ package io.quorate.protocol.zookeeper;
 import io.netty.buffer.ByteBuf;
 import io.quorate.protocol.zookeeper.jute.JuteWriter;
 import io.quorate.protocol.zookeeper.jute.OpCode;
-import io.quorate.security.auth.AclView;
-import io.quorate.server.discovery.ListedChildren;
-import io.quorate.state.DisclosedPaths;
+import io.quorate.security.auth.CallerView;
+import io.quorate.security.auth.DisclosedPaths;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
@@ -123,32 +122,26 @@ final class ReplyEncoder {
   // Reads
 
   /**
-   * Encodes the reply to a read, or to another request that needs no write, from {@code state}.
+   * Encodes the reply to a read, or to another request that needs no write, from {@code view}.
    * Returns {@link #NEEDS_INCREMENTAL} if that is too expensive; the caller then discards the bytes
    * written.
    *
    * @param sessionId the session for {@code getEphemerals}
    */
-  static int encodeRead(
-      Request request, State state, List<Identity> identities, long sessionId, ByteBuf out) {
+  static int encodeRead(Request request, CallerView view, long sessionId, ByteBuf out) {
     return switch (request) {
-      case Request.Exists exists -> exists(exists, state, identities, out);
-      case Request.GetData get -> getData(get.path(), state, identities, out);
-      case Request.GetChildren get -> getChildren(get, state, identities, out);
-      case Request.GetAcl get -> getAcl(get.path(), state, identities, out);
-      case Request.CountBelow count -> countBelow(count.path(), state, identities, out);
-      case Request.Ephemerals ephemerals -> ephemerals(ephemerals, state, sessionId, out);
-      case Request.WhoAmI whoAmI -> whoAmI(identities, out);
-      case Request.MultiRead multiRead -> multiRead(multiRead, state, identities, sessionId, out);
+      case Request.Exists exists -> exists(exists, view, out);
+      case Request.GetData get -> getData(get.path(), view, out);
+      case Request.GetChildren get -> getChildren(get, view, out);
+      case Request.GetAcl get -> getAcl(get.path(), view, out);
+      case Request.CountBelow count -> countBelow(count.path(), view, out);
+      case Request.Ephemerals ephemerals -> ephemerals(ephemerals, view.state(), sessionId, out);
+      case Request.WhoAmI whoAmI -> whoAmI(view.identities(), out);
+      case Request.MultiRead multiRead -> multiRead(multiRead, view, sessionId, out);
       case Request.HopelessDelete delete -> {
-        ZPath path = delete.parent();
-        Znode parent = find(state, path);
-        if (path == null || parent == null) {
-          yield missing(state, path, identities);
-        }
-        yield state.isAllowed(Acl.DELETE, identities, path, parent)
-            ? ErrorCode.NONODE.number()
-            : ErrorCode.NOAUTH.number();
+        ZPath parent = delete.parent();
+        boolean mayDelete = parent != null && view.find(Acl.DELETE, parent) != null;
+        yield mayDelete ? ErrorCode.NONODE.number() : notFound(view, parent);
       }
       case Request.Invalid invalid -> invalid.error();
       case Request.Sync sync -> {
@@ -164,117 +157,86 @@ final class ReplyEncoder {
     };
   }
 
-  private static int missing(State state, @Nullable ZPath path, List<Identity> identities) {
-    return path != null && !DisclosedPaths.disclosesAbsence(state, identities, path)
-        ? ErrorCode.NOAUTH.number()
-        : ErrorCode.NONODE.number();
+  /** Returns the error for a path at which the client has found no znode. */
+  private static int notFound(CallerView view, @Nullable ZPath path) {
+    boolean isAbsent = path == null || DisclosedPaths.disclosesAbsence(view, path);
+    return (isAbsent ? ErrorCode.NONODE : ErrorCode.NOAUTH).number();
   }
 
-  private static @Nullable Znode find(State state, @Nullable ZPath path) {
-    return path == null ? null : state.find(path);
+  /** Returns 0 if the znode exists and is readable; otherwise {@code NONODE} or {@code NOAUTH}. */
+  static int checkReadable(CallerView view, @Nullable ZPath path) {
+    return path != null && DisclosedPaths.find(view, path) != null ? 0 : notFound(view, path);
   }
 
-  /** Calls {@link #checkReadable(State, ZPath, Znode, List)} for the znode at {@code path}. */
-  static int checkReadable(State state, @Nullable ZPath path, List<Identity> identities) {
-    return checkReadable(state, path, find(state, path), identities);
-  }
-
-  /**
-   * Returns 0 if the znode exists and is readable; otherwise {@code NONODE} or {@code NOAUTH}.
-   *
-   * @param node the znode at {@code path} in {@code state}
-   */
-  static int checkReadable(
-      State state, @Nullable ZPath path, @Nullable Znode node, List<Identity> identities) {
-    if (path == null || node == null) {
-      return missing(state, path, identities);
-    }
-    return state.isAllowed(Acl.READ, identities, path, node)
-            || DisclosedPaths.isReadableConfig(state, identities, path, node.acl())
-        ? 0
-        : ErrorCode.NOAUTH.number();
-  }
-
-  private static int exists(
-      Request.Exists exists, State state, List<Identity> identities, ByteBuf out) {
+  private static int exists(Request.Exists exists, CallerView view, ByteBuf out) {
     ZPath path = exists.path();
-    Znode node = find(state, path);
-    int error = checkReadable(state, path, node, identities);
-    if (error == 0 && node != null) {
+    if (path != null && DisclosedPaths.find(view, path) instanceof Znode node) {
       new JuteWriter(out).writeStat(node.stat());
-    } else if (path != null
-        && node != null
-        && !exists.watch()
-        && DisclosedPaths.disclosesExistence(state, identities, path, node)) {
+    } else if (path != null && !exists.watch() && DisclosedPaths.disclosesExistence(view, path)) {
       new JuteWriter(out).writeStat(MASKED_STAT);
-      return 0;
+    } else {
+      return notFound(view, path);
     }
-    return error;
-  }
-
-  private static int getData(
-      @Nullable ZPath path, State state, List<Identity> identities, ByteBuf out) {
-    Znode node = find(state, path);
-    int error = checkReadable(state, path, node, identities);
-    if (error == 0 && node != null && path != null) {
-      if (node.dataLength() > MAX_INLINE_BYTES) {
-        return NEEDS_INCREMENTAL;
-      }
-      boolean listsSourceEnsemble =
-          state.migration().isServingEnsembleTree() && CONFIG_PATH.equals(path);
-      new JuteWriter(out)
-          .writeData(listsSourceEnsemble ? Bytes.EMPTY : node.data().orElse(null))
-          .writeStat(node.stat());
-    }
-    return error;
-  }
-
-  private static int getChildren(
-      Request.GetChildren get, State state, List<Identity> identities, ByteBuf out) {
-    ZPath path = get.path();
-    Znode node = find(state, path);
-    int error = checkReadable(state, path, node, identities);
-    if (error == 0 && node != null && path != null) {
-      if (node.numChildren() > MAX_INLINE_NODES) {
-        return NEEDS_INCREMENTAL;
-      }
-      int start = out.writerIndex();
-      var children = new ListedChildren(state.tree(), path, null, identities);
-      out.writeInt(children.total(node));
-      while (children.next()) {
-        new JuteWriter(out).writeString(children.name());
-        if (out.writerIndex() - start > MAX_INLINE_BYTES) {
-          return NEEDS_INCREMENTAL;
-        }
-      }
-      if (get.withStat()) {
-        new JuteWriter(out).writeStat(node.stat());
-      }
-    }
-    return error;
-  }
-
-  private static int getAcl(
-      @Nullable ZPath path, State state, List<Identity> identities, ByteBuf out) {
-    Znode node = find(state, path);
-    if (path == null || node == null) {
-      return missing(state, path, identities);
-    }
-    // As in ZooKeeper, READ | ADMIN means that either is enough.
-    boolean isAdmin = state.isAllowed(Acl.ADMIN, identities, path, node);
-    if (!isAdmin && checkReadable(state, path, node, identities) != 0) {
-      return ErrorCode.NOAUTH.number();
-    }
-    Acl acl = state.effectiveAcl(path, node);
-    new JuteWriter(out).writeAcl(isAdmin ? acl : AclView.masked(acl)).writeStat(node.stat());
     return 0;
   }
 
-  private static int countBelow(
-      @Nullable ZPath path, State state, List<Identity> identities, ByteBuf out) {
-    int error = checkReadable(state, path, identities);
+  private static int getData(@Nullable ZPath path, CallerView view, ByteBuf out) {
+    if (path == null || !(DisclosedPaths.find(view, path) instanceof Znode node)) {
+      return notFound(view, path);
+    }
+    if (node.dataLength() > MAX_INLINE_BYTES) {
+      return NEEDS_INCREMENTAL;
+    }
+    boolean listsSourceEnsemble =
+        view.state().migration().isServingEnsembleTree() && CONFIG_PATH.equals(path);
+    new JuteWriter(out)
+        .writeData(listsSourceEnsemble ? Bytes.EMPTY : node.data().orElse(null))
+        .writeStat(node.stat());
+    return 0;
+  }
+
+  private static int getChildren(Request.GetChildren get, CallerView view, ByteBuf out) {
+    ZPath path = get.path();
+    if (path == null || !(DisclosedPaths.find(view, path) instanceof Znode node)) {
+      return notFound(view, path);
+    }
+    if (node.numChildren() > MAX_INLINE_NODES) {
+      return NEEDS_INCREMENTAL;
+    }
+    int start = out.writerIndex();
+    CallerView.Children children = view.children(path, null);
+    out.writeInt(children.total(node));
+    while (children.next()) {
+      new JuteWriter(out).writeString(children.name());
+      if (out.writerIndex() - start > MAX_INLINE_BYTES) {
+        return NEEDS_INCREMENTAL;
+      }
+    }
+    if (get.withStat()) {
+      new JuteWriter(out).writeStat(node.stat());
+    }
+    return 0;
+  }
+
+  private static int getAcl(@Nullable ZPath path, CallerView view, ByteBuf out) {
+    if (path == null) {
+      return notFound(view, path);
+    }
+    Znode node =
+        DisclosedPaths.find(view, path) instanceof Znode readable
+            ? readable
+            : view.findForAcl(path);
+    if (node == null) {
+      return notFound(view, path);
+    }
+    new JuteWriter(out).writeAcl(view.acl(path, node)).writeStat(node.stat());
+    return 0;
+  }
+
+  private static int countBelow(@Nullable ZPath path, CallerView view, ByteBuf out) {
+    int error = checkReadable(view, path);
     if (error == 0 && path != null) {
-      int count = state.tree().countBelow(path, MAX_INLINE_NODES);
+      int count = view.unfilteredTree().countBelow(path, MAX_INLINE_NODES);
       if (count == MAX_INLINE_NODES) {
         return NEEDS_INCREMENTAL;
       }
@@ -320,17 +282,13 @@ final class ReplyEncoder {
   }
 
   private static int multiRead(
-      Request.MultiRead multiRead,
-      State state,
-      List<Identity> identities,
-      long sessionId,
-      ByteBuf out) {
+      Request.MultiRead multiRead, CallerView view, long sessionId, ByteBuf out) {
     if (multiRead.reads().size() > MAX_INLINE_READS) {
       return NEEDS_INCREMENTAL;
     }
     int start = out.writerIndex();
     for (Request read : multiRead.reads()) {
-      if (encodeReadInMulti(read, state, identities, sessionId, out) == NEEDS_INCREMENTAL
+      if (encodeReadInMulti(read, view, sessionId, out) == NEEDS_INCREMENTAL
           || out.writerIndex() - start > MAX_INLINE_BYTES) {
         return NEEDS_INCREMENTAL;
       }
@@ -340,11 +298,10 @@ final class ReplyEncoder {
   }
 
   /** Encodes one read of a multi with its header. A failed read becomes an error result. */
-  static int encodeReadInMulti(
-      Request read, State state, List<Identity> identities, long sessionId, ByteBuf out) {
+  static int encodeReadInMulti(Request read, CallerView view, long sessionId, ByteBuf out) {
     int start = out.writerIndex();
     writeReadHeader(read, out);
-    int error = encodeRead(read, state, identities, sessionId, out);
+    int error = encodeRead(read, view, sessionId, out);
     if (error != 0 && error != NEEDS_INCREMENTAL) {
       out.writerIndex(start);
       writeErrorResult(error, out);

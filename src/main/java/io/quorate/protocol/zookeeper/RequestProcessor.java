@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.quorate.protocol.zookeeper.jute.JuteReader;
 import io.quorate.protocol.zookeeper.jute.JuteWriter;
+import io.quorate.security.auth.CallerView;
 import io.quorate.security.auth.ClientName;
 import io.quorate.server.Failures;
 import io.quorate.server.NotAppliedException;
@@ -577,7 +578,7 @@ final class RequestProcessor {
     WriteResult result = pending.result;
     if (result == null) {
       return ReplyEncoder.encodeRead(
-          pending.request, state, pending.identities, session.id(), frame);
+          pending.request, CallerView.of(state, pending.identities), session.id(), frame);
     }
     return switch (pending.request) {
       case Request.Write write -> ReplyEncoder.encodeWrite(write, result.outcome(), frame);
@@ -614,8 +615,7 @@ final class RequestProcessor {
   private IncrementalReply newIncrementalReply(PendingRequest pending, State state) {
     return new IncrementalReply(
         pending.request,
-        state,
-        pending.identities,
+        CallerView.of(state, pending.identities),
         session.id(),
         pending.xid,
         lastZxid,

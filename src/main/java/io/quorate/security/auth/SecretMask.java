@@ -39,7 +39,7 @@ public abstract sealed class SecretMask {
   }
 
   /** Whether the value of {@code node} must be left out. Call it only if the value is needed. */
-  public boolean hides(State state, ZPath path, Znode node) {
+  boolean hides(State state, ZPath path, Znode node) {
     return this != NONE
         && node.dataLength() > 0
         && state.rules().isSecret(path)
@@ -47,7 +47,7 @@ public abstract sealed class SecretMask {
   }
 
   /** Whether the value of {@code key} must be left out. Call it only if the value is needed. */
-  public boolean hides(State state, KeyValue key) {
+  boolean hides(State state, KeyValue key) {
     return this != NONE
         && key.valueBytes() > 0
         && state.rules().isSecret(key.key())

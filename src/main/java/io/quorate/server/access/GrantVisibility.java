@@ -57,10 +57,7 @@ final class GrantVisibility {
   }
 
   private boolean seesAclOf(ZPath path) {
-    return seesAclIn(after, path) || (before.find(path) != null && seesAclIn(before, path));
-  }
-
-  private boolean seesAclIn(State state, ZPath path) {
-    return state.isAllowedAt(Acl.READ, author, path) || state.isAllowedAt(Acl.ADMIN, author, path);
+    return after.mayListPolicy(author, path)
+        || (before.find(path) != null && before.mayListPolicy(author, path));
   }
 }

@@ -9,7 +9,6 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import io.quorate.state.tree.ZnodeTree;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +31,6 @@ public enum DiscoveryTree {
   public static final int MAX_BYTES = 16 << 20;
 
   private static final ZPath ROOT = DiscoveryRoot.PATH;
-  private static final ZPath PARENT = ZPath.of("/zookeeper");
 
   /** All data is JSON, so that it satisfies a format rule on the whole tree. */
   private static final Bytes EMPTY_JSON = Bytes.utf8("{}");
@@ -63,11 +61,6 @@ public enum DiscoveryTree {
           "a client has created " + ROOT + " or changed its ACL; delete it recursively");
     }
     return Optional.empty();
-  }
-
-  /** Whether the root is among the children of {@code parent}. */
-  static boolean isRootChildOf(ZnodeTree tree, ZPath parent) {
-    return parent.equals(PARENT) && DiscoveryRoot.isTrusted(tree);
   }
 
   private static boolean isTrusted(State state) {

@@ -1,6 +1,7 @@
 package io.quorate.server.discovery;
 
 import io.quorate.config.ServicesConfiguration;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.Command;
 import io.quorate.state.Precondition;
 import io.quorate.state.State;
@@ -101,7 +102,7 @@ public record FailureReport(
   /** Read permission for {@code world:anyone}, which DNS needs, does not extend to the output. */
   boolean showsOutputTo(List<Identity> identities, State state, ZPath path) {
     var policy = state.policies().nearest(path);
-    return isAllowed(Acl.WRITE, identities, state, path)
+    return CallerView.of(state, identities).may(Acl.WRITE, path, acl)
         || namesReader(acl, identities)
         || (policy != null && namesReader(policy.grants(), identities));
   }
@@ -109,10 +110,6 @@ public record FailureReport(
   private static boolean namesReader(Acl grants, List<Identity> identities) {
     var named = grants.entries().stream().filter(entry -> !entry.scheme().equals("world")).toList();
     return !named.isEmpty() && new Acl(named).allows(Acl.READ, identities);
-  }
-
-  public boolean isAllowed(int perms, List<Identity> identities, State state, ZPath path) {
-    return state.policies().isAllowed(perms, identities, path, acl);
   }
 
   /**

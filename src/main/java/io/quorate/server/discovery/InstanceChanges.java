@@ -1,11 +1,9 @@
 package io.quorate.server.discovery;
 
-import io.quorate.state.State;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.tree.Acl;
-import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -15,24 +13,19 @@ public final class InstanceChanges {
 
   /**
    * Returns a description such as "billing/web-1 registered"; null if the znode is no instance. A
-   * deregistration counts as a failure only while {@code state} still has the report that
-   * {@linkplain FailureReport#explainingDeletion explains it}, and {@code reader} may read it.
+   * deregistration counts as a failure only while the state still has the report that {@linkplain
+   * FailureReport#explainingDeletion explains it}, and the caller may read it.
    */
   public static @Nullable String describe(
-      State state,
-      List<Identity> reader,
-      ZPath path,
-      long zxid,
-      @Nullable Znode before,
-      @Nullable Znode after) {
+      CallerView view, ZPath path, long zxid, @Nullable Znode before, @Nullable Znode after) {
     Optional<ServiceInstance> previous = decode(path, before);
     Optional<ServiceInstance> next = decode(path, after);
     String name = path.parent().name() + "/" + path.name();
     if (after == null && before != null && previous.isPresent()) {
       boolean hasFailed =
-          FailureReport.explainingDeletion(state, path, before, zxid)
-              .filter(report -> report.isAllowed(Acl.READ, reader, state, path))
-              .filter(report -> mayReadService(state, reader, path.parent()))
+          FailureReport.explainingDeletion(view.state(), path, before, zxid)
+              .filter(report -> view.may(Acl.READ, path, report.acl()))
+              .filter(report -> !view.isDenied(path.parent()))
               .isPresent();
       return name + (hasFailed ? " failed its health check" : " deregistered");
     }
@@ -47,11 +40,6 @@ public final class InstanceChanges {
       return name + " updated";
     }
     return name + (isEnabled ? " enabled" : " drained");
-  }
-
-  private static boolean mayReadService(State state, List<Identity> reader, ZPath service) {
-    Znode node = state.find(service);
-    return node == null || state.isAllowed(Acl.READ, reader, service, node);
   }
 
   private static Optional<ServiceInstance> decode(ZPath path, @Nullable Znode node) {

@@ -1,11 +1,8 @@
 package io.quorate.server.discovery;
 
-import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
-import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import java.util.List;
 import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
@@ -19,10 +16,6 @@ public record InstanceSnapshot(ServiceInstance instance, Acl acl) {
   public static Optional<InstanceSnapshot> of(ZPath path, Znode node) {
     return InstanceCodec.decode(path.name(), node)
         .map(found -> new InstanceSnapshot(found, node.acl()));
-  }
-
-  public boolean isAllowed(int perms, List<Identity> identities, State state, ZPath path) {
-    return state.policies().isAllowed(perms, identities, path, acl);
   }
 
   JsonNode encode() {

@@ -1,6 +1,6 @@
 package io.quorate.server.discovery;
 
-import io.quorate.state.BackupPermissions;
+import io.quorate.security.auth.BackupPermissions;
 import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;

@@ -1,5 +1,6 @@
 package io.quorate.server.discovery;
 
+import io.quorate.security.auth.CallerView;
 import io.quorate.security.auth.SecretMask;
 import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
@@ -17,13 +18,11 @@ import org.jspecify.annotations.Nullable;
 /** The services in one state, as one client may see them. Thread-safe. */
 public final class ServiceCatalog {
   private final State state;
-  private final List<Identity> identities;
-  private final SecretMask mask;
+  private final CallerView view;
 
   public ServiceCatalog(State state, List<Identity> identities, SecretMask mask) {
     this.state = state;
-    this.identities = identities;
-    this.mask = mask;
+    this.view = CallerView.of(state, identities).masking(mask);
   }
 
   /** Returns the children of a znode, sorted by name; none if it is absent or denied. */
@@ -82,13 +81,13 @@ public final class ServiceCatalog {
 
   /** Whether the znode exists and the client may read it. */
   public boolean isVisible(ZPath path) {
-    return findVisible(path) != null;
+    return view.find(path) != null;
   }
 
   /** Returns empty if the znode is absent, denied, a masked secret, or not an instance. */
   public Optional<ServiceInstance> instance(ZPath path) {
-    Znode node = findVisible(path);
-    return node == null || mask.hides(state, path, node)
+    Znode node = view.find(path);
+    return node == null || view.isMasked(path, node)
         ? Optional.empty()
         : InstanceCodec.decode(path.name(), node).map(found -> withDrain(state, path, node, found));
   }
@@ -150,12 +149,13 @@ public final class ServiceCatalog {
       return Optional.empty();
     }
     return FailureReport.decode(path, node)
-        .filter(report -> report.isAllowed(Acl.READ, identities, state, path))
-        .filter(report -> !mask.hides(state, path, node))
+        .filter(report -> view.may(Acl.READ, path, report.acl()))
+        .filter(report -> !view.isMasked(path, node))
         .map(
             report ->
                 report.health(
-                    DrainRecord.find(state, path), report.showsOutputTo(identities, state, path)));
+                    DrainRecord.find(state, path),
+                    report.showsOutputTo(view.identities(), state, path)));
   }
 
   private Optional<InstanceHealth> absent(ZPath path) {
@@ -167,8 +167,8 @@ public final class ServiceCatalog {
     }
     return DrainRecord.findMaintenance(state, path)
         .flatMap(DrainRecord::snapshot)
-        .filter(last -> last.isAllowed(Acl.READ, identities, state, path))
-        .filter(last -> !mask.hides(state, path, stored))
+        .filter(last -> view.may(Acl.READ, path, last.acl()))
+        .filter(last -> !view.isMasked(path, stored))
         .map(last -> new InstanceHealth(last.instance().withEnabled(false), null, true));
   }
 
@@ -178,10 +178,5 @@ public final class ServiceCatalog {
 
   private boolean isVisibleOrAbsent(ZPath path) {
     return state.find(path) == null || isVisible(path);
-  }
-
-  private @Nullable Znode findVisible(ZPath path) {
-    Znode node = state.find(path);
-    return node != null && state.isAllowed(Acl.READ, identities, path, node) ? node : null;
   }
 }

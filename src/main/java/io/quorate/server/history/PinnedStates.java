@@ -1,12 +1,16 @@
 package io.quorate.server.history;
 
+import io.quorate.security.auth.CallerView;
+import io.quorate.security.auth.SecretMask;
 import io.quorate.server.overload.ClientMemory;
 import io.quorate.server.overload.ClientMemory.Kind;
 import io.quorate.state.State;
 import io.quorate.state.history.History;
+import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZnodeTree;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -51,15 +55,14 @@ public final class PinnedStates {
   /**
    * Returns a view of the tree immediately after {@code zxid}; see {@link HistoricalTrees#at}.
    *
-   * @param state the latest state known to the caller
    * @return empty if {@code zxid} is outside the retained history
    */
-  public Optional<ReadView> at(long zxid, State state) {
-    return historicalTrees.at(zxid, state).map(tree -> new ReadView(tree, zxid, state));
+  public Optional<CallerView> at(long zxid, CallerView latest) {
+    return historicalTrees.at(zxid, latest.state()).map(tree -> latest.at(tree, zxid));
   }
 
   /** Pins the tree of {@code view} until the pin is closed or evicted. */
-  public synchronized Pin pin(ReadView view) {
+  public synchronized Pin pin(CallerView view) {
     var pin = new Pin(view);
     pins.add(pin);
     return pin;
@@ -132,20 +135,24 @@ public final class PinnedStates {
   /** A handle to one pinned state. */
   public final class Pin implements AutoCloseable {
     private final long zxid;
+    private final List<Identity> identities;
+    private final SecretMask mask;
 
     /** Null once the pin is closed or evicted. Guarded by the enclosing {@link PinnedStates}. */
     private @Nullable ZnodeTree tree;
 
-    private Pin(ReadView view) {
+    private Pin(CallerView view) {
       this.zxid = view.zxid();
-      this.tree = view.tree();
+      this.identities = view.identities();
+      this.mask = view.mask();
+      this.tree = view.unfilteredTree();
     }
 
     /**
      * Returns the pinned view and marks it as most recently used; empty if it was evicted. Reads
      * from the view are authorized against the latest state.
      */
-    public Optional<ReadView> access() {
+    public Optional<CallerView> access() {
       synchronized (PinnedStates.this) {
         if (pins.remove(this)) {
           pins.add(this);
@@ -153,7 +160,8 @@ public final class PinnedStates {
         ZnodeTree pinnedTree = tree;
         return pinnedTree == null
             ? Optional.empty()
-            : Optional.of(new ReadView(pinnedTree, zxid, currentState.get()));
+            : Optional.of(
+                CallerView.of(currentState.get(), identities).masking(mask).at(pinnedTree, zxid));
       }
     }
 

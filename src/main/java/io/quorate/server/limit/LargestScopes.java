@@ -2,8 +2,8 @@ package io.quorate.server.limit;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.KeyPermissions;
-import io.quorate.state.NamePermissions;
 import io.quorate.state.State;
 import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.mvcc.KeyRange;
@@ -68,7 +68,7 @@ public final class LargestScopes {
   private static boolean isVisible(RuleScope scope, List<Identity> identities, State state) {
     return switch (scope) {
       case RuleScope.Subtree(ZPath path) ->
-          state.tree().contains(path) && NamePermissions.maySee(state, identities, path);
+          state.tree().contains(path) && CallerView.of(state, identities).maySeeName(path);
       case RuleScope.KeyPrefix(Bytes prefix) ->
           KeyPermissions.of(state, identities).mayRead(KeyRange.ofPrefix(prefix));
     };

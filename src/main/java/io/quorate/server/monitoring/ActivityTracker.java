@@ -1,8 +1,8 @@
 package io.quorate.server.monitoring;
 
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.Command;
 import io.quorate.state.KeyPermissions;
-import io.quorate.state.NamePermissions;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.KeyCommand;
 import io.quorate.state.mvcc.KeyRange;
@@ -91,7 +91,7 @@ public final class ActivityTracker {
           name.length() < MAX_NAME_CHARS
               ? name
               : name.substring(0, Math.max(1, name.lastIndexOf('/')));
-      return NamePermissions.maySee(state, reader, ZPath.of(path));
+      return CallerView.of(state, reader).maySeeName(ZPath.of(path));
     }
   }
 

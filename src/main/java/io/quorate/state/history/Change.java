@@ -41,4 +41,15 @@ public record Change(
             || parent == null && before.childCreations() != after.childCreations();
     return metadataChanged ? TreeEvent.Kind.ACL : null;
   }
+
+  /** Names what a client did; null if no client made the change, such as of a quota's usage. */
+  public @Nullable String action() {
+    if (before == null || after == null) {
+      return before == null ? "created" : "deleted";
+    }
+    if (before.version() != after.version()) {
+      return "changed";
+    }
+    return before.aversion() != after.aversion() ? "acl" : null;
+  }
 }

@@ -9,6 +9,7 @@ import io.quorate.state.tree.Znode;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -151,6 +152,20 @@ public record KeptVersions(
       last = version.value();
     }
     return null;
+  }
+
+  /** Whether the last ACL before each kept deletion at {@code path} passes {@code test}. */
+  public boolean allLastAclsMatch(ZPath path, Predicate<Acl> test) {
+    Timeline<Znode> timeline = znodes().get(nameOf(path));
+    List<KeptVersion<Znode>> versions = timeline == null ? List.of() : timeline.versions();
+    for (int i = 1; i < versions.size(); i++) {
+      if (versions.get(i).kind() == KeptVersion.Kind.DELETED
+          && versions.get(i - 1).value() instanceof Znode last
+          && !test.test(last.acl())) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Returns the number of values of znodes that these versions have, and {@code later} lacks. */

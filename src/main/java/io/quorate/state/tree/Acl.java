@@ -1,5 +1,6 @@
 package io.quorate.state.tree;
 
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -93,6 +94,23 @@ public record Acl(List<Entry> entries) {
   /** Whether this ACL exceeds {@link #MAX_ENTRIES} or {@link #MAX_CHARS}. */
   public boolean isTooLarge() {
     return entries.size() > MAX_ENTRIES || chars() > MAX_CHARS;
+  }
+
+  /**
+   * Returns this ACL with each digest replaced by {@code user:x}, for a client without ADMIN.
+   *
+   * <p>Source: ZooKeeper's {@code FinalRequestProcessor}, {@code getACL}.
+   */
+  public Acl withoutHashes() {
+    var masked = new ArrayList<Entry>(entries.size());
+    for (Entry entry : entries) {
+      int colon = entry.scheme.equals("digest") ? entry.id.indexOf(':') : -1;
+      masked.add(
+          colon < 0
+              ? entry
+              : new Entry(entry.perms, entry.scheme, entry.id.substring(0, colon) + ":x"));
+    }
+    return new Acl(masked);
   }
 
   /**

@@ -84,7 +84,7 @@ class AuthenticatorTest {
                 new Acl.Entry(Acl.READ, "world", "anyone"),
                 new Acl.Entry(Acl.ALL, "digest", web.id())));
 
-    assertThat(AclView.masked(acl).entries())
+    assertThat(acl.withoutHashes().entries())
         .containsExactly(
             new Acl.Entry(Acl.READ, "world", "anyone"), new Acl.Entry(Acl.ALL, "digest", "web:x"));
   }

@@ -86,7 +86,7 @@ public final class ClearanceGuard {
 
   /** Denies a read of a path whose existence {@code state} hides from the caller. */
   public static void requireVisible(State state, HttpCaller caller, ZPath path) {
-    if (state.policies().hides(caller.identities(), path)) {
+    if (caller.view(state).hides(path)) {
       throw Problems.noAuth(HiddenPaths.denialDetail(path), caller)
           .with("path", path.toString())
           .atZxid(state.zxid());

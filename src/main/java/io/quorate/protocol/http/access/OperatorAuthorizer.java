@@ -10,13 +10,13 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.ProxyHeaders;
 import io.quorate.security.auth.Authenticator;
+import io.quorate.security.auth.BackupPermissions;
+import io.quorate.security.auth.CallerView;
 import io.quorate.security.auth.CertificateUser;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.server.Localhost;
 import io.quorate.server.discovery.RecordVisibility;
-import io.quorate.server.history.PathPermissions;
-import io.quorate.state.BackupPermissions;
 import io.quorate.state.KeyPermissions;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.KeyRange;
@@ -102,11 +102,11 @@ public final class OperatorAuthorizer {
   /**
    * Requires an accepted operator to have the admin permission on a whole subtree.
    *
-   * @param formerPaths see {@link PathPermissions#mayAdministerSubtree}
+   * @param formerPaths further paths in the subtree, whose znodes may have been deleted
    */
   public void requireAdmin(
       ApiRequest request, String action, State state, ZPath root, Collection<ZPath> formerPaths) {
-    if (!new PathPermissions(state, readerOf(request)).mayAdministerSubtree(root, formerPaths)) {
+    if (!CallerView.of(state, readerOf(request)).mayAdministerSubtree(root, formerPaths)) {
       throw missingAdmin("every znode at and below " + root, action);
     }
   }
@@ -132,9 +132,8 @@ public final class OperatorAuthorizer {
   /** Requires an operator who may see and replace all policies of {@code state}. */
   public void requireForPolicies(ApiRequest request, String action, State state) {
     requireWithZnodeAccess(request, action, state);
-    List<Identity> reader = readerOf(request);
-    if (!state.policies().all().stream()
-        .allMatch(policy -> state.isAllowedAt(Acl.ADMIN, reader, policy.path()))) {
+    CallerView view = CallerView.of(state, readerOf(request));
+    if (!state.policies().all().stream().allMatch(policy -> view.mayAt(Acl.ADMIN, policy.path()))) {
       throw restrictedData(action);
     }
   }

@@ -3,11 +3,11 @@ package io.quorate.protocol.http.diagnostics;
 import static io.quorate.protocol.http.diagnostics.Severity.MAJOR;
 
 import io.quorate.protocol.http.diagnostics.DiagnosticsApi.MemberSetup;
+import io.quorate.security.auth.CallerView;
 import io.quorate.security.tls.SubjectName;
 import io.quorate.state.Policies;
 import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
-import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import java.util.HashMap;
 import java.util.List;
@@ -17,13 +17,12 @@ import java.util.stream.Stream;
 
 /** The checks for an open root, and for {@code x509} identities that no certificate can have. */
 final class AccessChecks {
-  private static final List<Identity> ANYONE = List.of(new Identity("world", "anyone"));
 
   private AccessChecks() {}
 
   static void checkRoot(State state, Findings findings) {
-    if (state.isAllowedAt(Acl.CREATE, ANYONE, ZPath.ROOT)
-        || state.isAllowedAt(Acl.DELETE, ANYONE, ZPath.ROOT)) {
+    CallerView anyone = CallerView.of(state, List.of());
+    if (anyone.mayAt(Acl.CREATE, ZPath.ROOT) || anyone.mayAt(Acl.DELETE, ZPath.ROOT)) {
       findings.report(
           MAJOR,
           "any client can create or delete znodes under /",
@@ -41,7 +40,7 @@ final class AccessChecks {
     State state = inspection.state();
     for (Policies.Policy policy : state.policies().all()) {
       unmatchableIn(policy.grants())
-          .filter(identity -> state.mayListPolicy(inspection.reader(), policy.path()))
+          .filter(identity -> CallerView.of(state, inspection.reader()).maySeeGrants(policy.path()))
           .forEach(identity -> report(identity, "the policy of " + policy.path(), findings));
     }
     if (state.tree().hasAclEntry(AccessChecks::isUnmatchable)) {

@@ -1,8 +1,7 @@
 package io.quorate.protocol.http.diagnostics;
 
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.KeyPermissions;
-import io.quorate.state.NamePermissions;
-import io.quorate.state.Policies;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.rules.RuleScope;
@@ -19,9 +18,7 @@ import java.util.List;
 record Inspection(State state, List<Identity> reader, boolean isOperator) {
   /** A tenant may not read the ancestors of its policy, whose path {@code /policies} lists. */
   boolean maySee(ZPath path) {
-    Policies.Policy policy = state.policies().nearest(path);
-    ZPath top = policy == null ? ZPath.ROOT : policy.path();
-    return NamePermissions.maySeeWithin(state, reader, path, top);
+    return CallerView.of(state, reader).maySeeNameWithinPolicy(path);
   }
 
   boolean maySee(RuleScope scope) {

@@ -5,6 +5,7 @@ import static io.quorate.protocol.http.diagnostics.Severity.MINOR;
 
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.TextOrBase64;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.KeyPermissions;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.KeyCursor;
@@ -51,7 +52,8 @@ final class KeyChecks {
         "set a policy on / (\"quorate policy /\") or run \"etcdctl auth enable\"; ACLs and subtree"
             + " policies do not apply to etcd keys";
     boolean isTreeRestricted =
-        !state.policies().isEmpty() || !state.isAllowedAt(Acl.CREATE, List.of(), ZPath.ROOT);
+        !state.policies().isEmpty()
+            || !CallerView.of(state, List.of()).mayAt(Acl.CREATE, ZPath.ROOT);
     if (isTreeRestricted) {
       findings.report(MAJOR, "access to znodes is restricted, but " + finding, remedy);
     } else if (cluster.isExposed() && hasKeys) {

@@ -5,6 +5,7 @@ import static io.quorate.protocol.http.diagnostics.BlockageList.formatAge;
 
 import io.quorate.protocol.http.diagnostics.DoctorReport.Subject;
 import io.quorate.protocol.http.exchange.Json;
+import io.quorate.security.auth.CallerView;
 import io.quorate.security.auth.SecretMask;
 import io.quorate.server.Coordinator;
 import io.quorate.server.recipes.AcquisitionTimes;
@@ -98,8 +99,7 @@ final class LockCheck {
         : holders.stream()
             .map(
                 holder ->
-                    new Holder(
-                        holder, Objects.requireNonNull(state.find(holder.path())), waiterCount));
+                    new Holder(holder, Objects.requireNonNull(holder.znodeIn(state)), waiterCount));
   }
 
   private static boolean competes(LockNode lockNode) {
@@ -124,7 +124,9 @@ final class LockCheck {
   private static String ownerOf(State state, Holder holder) {
     boolean isShown =
         holder.node.dataLength() <= MAX_OWNER_BYTES
-            && !SecretMask.ALL.hides(state, holder.lockNode.path(), holder.node);
+            && !CallerView.of(state, List.of())
+                .masking(SecretMask.ALL)
+                .isMasked(holder.lockNode.path(), holder.node);
     return holder
         .node
         .data()

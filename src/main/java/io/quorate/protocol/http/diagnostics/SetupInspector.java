@@ -5,10 +5,10 @@ import io.quorate.config.ClientAuthMode;
 import io.quorate.config.MemberConfiguration;
 import io.quorate.config.TlsFiles;
 import io.quorate.protocol.http.diagnostics.DiagnosticsApi.MemberSetup;
+import io.quorate.security.auth.CallerView;
 import io.quorate.security.tls.CrlSummary;
 import io.quorate.security.tls.SubjectName;
 import io.quorate.state.KeyPermissions;
-import io.quorate.state.NamePermissions;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.tree.Acl;
@@ -63,8 +63,9 @@ public final class SetupInspector {
             .filter(
                 path ->
                     Stream.of(Acl.WRITE, Acl.CREATE, Acl.DELETE, Acl.ADMIN)
-                        .anyMatch(permission -> state.isAllowedAt(permission, STRANGER, path)))
-            .filter(path -> path.isRoot() || NamePermissions.maySee(state, reader, path))
+                        .anyMatch(
+                            permission -> CallerView.of(state, STRANGER).mayAt(permission, path)))
+            .filter(path -> path.isRoot() || CallerView.of(state, reader).maySeeName(path))
             .limit(MAX_SCOPES)
             .map(ZPath::toString);
     boolean writesKeys = KeyPermissions.of(state, STRANGER).mayWrite(KeyRange.ALL);

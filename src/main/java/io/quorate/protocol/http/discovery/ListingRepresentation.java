@@ -6,9 +6,9 @@ import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.exchange.StreamedDocument;
 import io.quorate.protocol.http.handler.ViewReader;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.discovery.ServiceCatalog;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.server.overload.WorkAdmission;
 import io.quorate.state.State;
 import io.quorate.state.tree.Bytes;
@@ -82,15 +82,15 @@ final class ListingRepresentation implements ViewReader.Representation {
         State state,
         Function<State, ServiceCatalog> catalogs,
         ServiceListing listing) {
-      super(pinnedStates, ReadView.of(state));
+      super(pinnedStates, CallerView.of(state, List.of()));
       this.catalogs = catalogs;
       this.listing = listing;
     }
 
     @Override
-    protected boolean writeNext(JsonGenerator json, List<ReadView> views) {
-      ReadView view = views.getFirst();
-      return listing.writeNext(json, catalogs.apply(view.currentState().withTree(view.tree())));
+    protected boolean writeNext(JsonGenerator json, List<CallerView> views) {
+      CallerView view = views.getFirst();
+      return listing.writeNext(json, catalogs.apply(view.state().withTree(view.unfilteredTree())));
     }
   }
 }

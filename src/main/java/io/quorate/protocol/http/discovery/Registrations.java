@@ -21,7 +21,6 @@ import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
 import io.quorate.protocol.http.handler.CommandSubmitter.WriteOptions;
 import io.quorate.protocol.http.handler.HttpSessions;
-import io.quorate.protocol.http.handler.ViewReader;
 import io.quorate.protocol.http.handler.WiderAccessGuard;
 import io.quorate.server.Clock;
 import io.quorate.server.WriteResult;
@@ -393,7 +392,7 @@ final class Registrations {
     if (node == null || !node.isEphemeral()) {
       return Optional.empty(); // no session keeps it registered
     }
-    if (!registration.isOnBehalf(options) || !ViewReader.mayRead(options.caller(), path, state)) {
+    if (!registration.isOnBehalf(options) || options.caller().view(state).isDenied(path)) {
       return Optional.empty();
     }
     boolean enabled =
@@ -413,8 +412,7 @@ final class Registrations {
     }
     boolean isEndpointFailing =
         FailureReport.latest(state, path)
-            .filter(
-                report -> report.isAllowed(Acl.READ, options.caller().identities(), state, path))
+            .filter(report -> options.caller().view(state).may(Acl.READ, path, report.acl()))
             .filter(report -> registration.hasEndpointOf(report.instance()))
             .isPresent();
     if (isEndpointFailing) {

@@ -12,6 +12,7 @@ import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.RequestWork;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.ViewReader;
+import io.quorate.security.auth.CallerView;
 import io.quorate.security.auth.SecretMask;
 import io.quorate.server.Coordinator;
 import io.quorate.server.discovery.DiscoveryTree;
@@ -93,7 +94,11 @@ class ServiceController implements ServiceApi {
   public Response readInstance(ApiRequest request) {
     ZPath path = znode(request, 2);
     return viewReader.read(
-        request, RequestTarget.of(request), path, state -> 0, state -> instanceView(state, path));
+        request,
+        RequestTarget.of(request),
+        path,
+        state -> 0,
+        state -> instanceView(httpAuthenticator.authenticate(request).view(state), path));
   }
 
   @Override
@@ -181,13 +186,14 @@ class ServiceController implements ServiceApi {
     return ZPath.of(base.toString() + relative);
   }
 
-  private static ViewReader.View<?> instanceView(State state, ZPath path) {
-    Znode node = state.find(path);
+  private static ViewReader.View<?> instanceView(CallerView view, ZPath path) {
+    Znode node = view.find(path);
     return node == null
         ? ViewReader.View.of("", ConditionalHeaders.ABSENT_ETAG)
         : ViewReader.View.of(
             ServiceSchemas.Instance.of(
-                ServiceCatalog.withDrain(state, path, node, ServiceWrites.decode(path, node))),
+                ServiceCatalog.withDrain(
+                    view.state(), path, node, ServiceWrites.decode(path, node))),
             Precondition.Etags.data(node));
   }
 

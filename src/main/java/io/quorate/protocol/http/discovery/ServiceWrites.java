@@ -61,8 +61,7 @@ final class ServiceWrites {
 
   private Optional<Response> tryUpdate(
       ApiRequest request, ZPath path, boolean requested, WriteOptions options, State state) {
-    ViewReader.requireRead(options.caller(), path, state);
-    Znode node = state.find(path);
+    Znode node = ViewReader.findOrDeny(options.caller(), path, state);
     if (node == null) {
       return updateUnregistered(request, path, requested, options, state);
     }
@@ -134,7 +133,7 @@ final class ServiceWrites {
     if (last == null || ConditionalHeaders.hasHeader(request, "If-Match")) {
       throw Problems.noNode(path).atZxid(state.zxid());
     }
-    if (!last.isAllowed(Acl.WRITE, options.caller().identities(), state, path)) {
+    if (!options.caller().view(state).may(Acl.WRITE, path, last.acl())) {
       throw Problems.noAuth("not allowed to write " + path, options.caller());
     }
     StatusChange change = statusChange(request, path, requested, options, state);
@@ -166,7 +165,7 @@ final class ServiceWrites {
     }
     return DrainRecord.find(state, path)
         .flatMap(DrainRecord::snapshot)
-        .filter(last -> last.isAllowed(Acl.READ, options.caller().identities(), state, path))
+        .filter(last -> options.caller().view(state).may(Acl.READ, path, last.acl()))
         .orElse(null);
   }
 
@@ -177,7 +176,7 @@ final class ServiceWrites {
             : FailureReport.ofSession(state, path, options.session());
     return report
         .filter(found -> DrainRecord.isSupported(state))
-        .filter(found -> found.isAllowed(Acl.READ, options.caller().identities(), state, path))
+        .filter(found -> options.caller().view(state).may(Acl.READ, path, found.acl()))
         .orElse(null);
   }
 
@@ -198,11 +197,10 @@ final class ServiceWrites {
 
   private Optional<WriteResult> tryDeleteOwn(
       ApiRequest request, ZPath path, WriteOptions options, State state) {
-    ViewReader.requireRead(options.caller(), path, state);
+    Znode node = ViewReader.findOrDeny(options.caller(), path, state);
     if (InstanceCommands.isReplay(options, state)) {
       return commands.replay(options, path);
     }
-    Znode node = state.find(path);
     if (node == null) {
       throw Problems.noNode(path).atZxid(state.zxid());
     }

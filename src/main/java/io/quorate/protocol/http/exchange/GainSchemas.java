@@ -1,6 +1,5 @@
 package io.quorate.protocol.http.exchange;
 
-import io.quorate.security.auth.AclView;
 import io.quorate.server.access.GainReport;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
@@ -81,7 +80,7 @@ public final class GainSchemas {
     var acl =
         new Acl(
             identities.stream().map(each -> new Acl.Entry(0, each.scheme(), each.id())).toList());
-    return AclView.masked(acl).entries().stream()
+    return acl.withoutHashes().entries().stream()
         .map(entry -> entry.scheme() + ":" + entry.id())
         .toList();
   }

@@ -1,8 +1,10 @@
 package io.quorate.protocol.http.exchange;
 
 import io.quorate.protocol.http.connection.ApiRequest;
+import io.quorate.security.auth.CallerView;
 import io.quorate.security.auth.ClientName;
 import io.quorate.state.EtcdIdentities;
+import io.quorate.state.State;
 import io.quorate.state.Submission.Author;
 import io.quorate.state.Submission.DefaultAcl;
 import io.quorate.state.tree.Identity;
@@ -57,6 +59,10 @@ public record HttpCaller(
   /** Returns the author of this caller's commands in {@code session}, which may be 0. */
   public Author author(long session) {
     return new Author(session, Author.ANY_GENERATION, identities, defaultAcl);
+  }
+
+  public CallerView view(State state) {
+    return CallerView.of(state, identities);
   }
 
   public boolean isSuper() {

@@ -1,7 +1,7 @@
 package io.quorate.protocol.http.exchange;
 
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.server.overload.ClientMemoryBudget;
 import io.quorate.server.overload.WorkAdmission;
 import java.io.ByteArrayOutputStream;
@@ -23,9 +23,9 @@ public abstract class StreamedDocument implements Response.Body {
   private static final int CHUNK_BYTES = 64 << 10;
 
   private final PinnedStates pinnedStates;
-  private List<ReadView> initialViews;
+  private List<CallerView> initialViews;
 
-  protected StreamedDocument(PinnedStates pinnedStates, ReadView... initialViews) {
+  protected StreamedDocument(PinnedStates pinnedStates, CallerView... initialViews) {
     this.pinnedStates = pinnedStates;
     this.initialViews = List.of(initialViews);
   }
@@ -36,7 +36,7 @@ public abstract class StreamedDocument implements Response.Body {
    * @param views the states that the document is read from
    * @return whether more remains to be written
    */
-  protected abstract boolean writeNext(JsonGenerator json, List<ReadView> views);
+  protected abstract boolean writeNext(JsonGenerator json, List<CallerView> views);
 
   @Override
   public void writeTo(OutputStream out) {
@@ -95,7 +95,7 @@ public abstract class StreamedDocument implements Response.Body {
 
   private boolean fill(Chunk chunk, JsonGenerator json, List<PinnedStates.Pin> pins)
       throws IOException {
-    var views = new ArrayList<ReadView>();
+    var views = new ArrayList<CallerView>();
     for (PinnedStates.Pin pin : pins) {
       views.add(
           pin.access()

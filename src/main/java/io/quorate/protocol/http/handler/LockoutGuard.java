@@ -48,7 +48,7 @@ public final class LockoutGuard {
     if (!isExempt && dropsAdmin(request, target, acl)) {
       State state = stateReader.state(request, target);
       // A missing znode is reported by the write itself.
-      if (state.find(path) != null) {
+      if (!httpAuthenticator.authenticate(request).view(state).isAbsent(path)) {
         requireNoLockout(request, path, state);
       }
     }
@@ -78,7 +78,7 @@ public final class LockoutGuard {
   }
 
   private void requireNoLockout(ApiRequest request, ZPath path, State state) {
-    if (state.isAllowedAt(Acl.ADMIN, httpAuthenticator.authenticate(request).identities(), path)) {
+    if (httpAuthenticator.authenticate(request).view(state).mayAt(Acl.ADMIN, path)) {
       throw lockoutProblem(path, state);
     }
   }

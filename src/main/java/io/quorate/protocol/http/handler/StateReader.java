@@ -9,11 +9,11 @@ import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
 import io.quorate.server.cluster.ClusterAdmin;
 import io.quorate.state.State;
-import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -112,12 +112,8 @@ public final class StateReader {
   }
 
   /** Performs a linearizable read; empty unless the caller may see the grants at {@code path}. */
-  public Optional<State> stateIfGrantsVisible(HttpCaller caller, ZPath path) {
-    State state = linearizableState();
-    return state.isAllowedAt(Acl.ADMIN, caller.identities(), path)
-            || state.isAllowedAt(Acl.READ, caller.identities(), path)
-        ? Optional.of(state)
-        : Optional.empty();
+  public Optional<CallerView> viewIfGrantsVisible(HttpCaller caller, ZPath path) {
+    return Optional.of(caller.view(linearizableState())).filter(view -> view.maySeeGrants(path));
   }
 
   /** Adds the staleness header if the response may be stale. */

@@ -10,7 +10,7 @@ import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.RequestWork;
 import io.quorate.protocol.http.exchange.Response;
-import io.quorate.server.history.ReadView;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
@@ -23,6 +23,7 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Component;
 
 /** Serves conditional and long-poll reads of JSON documents that are derived from znodes. */
@@ -125,7 +126,8 @@ public final class ViewReader {
     Function<State, Representation> view =
         state -> RequestWork.compute(estimatedBytes.applyAsLong(state), () -> builder.apply(state));
     HttpCaller caller = httpAuthenticator.authenticate(request);
-    Predicate<State> isAllowed = state -> mayRead(caller, path, state) || mayReadBelow.test(state);
+    Predicate<State> isAllowed =
+        state -> !caller.view(state).isDenied(path) || mayReadBelow.test(state);
     Optional<Integer> seconds = LongPoll.pollSeconds(request);
     if (seconds.isEmpty()) {
       return respond(request, caller, path, stateReader.state(request, target), isAllowed, view);
@@ -165,17 +167,13 @@ public final class ViewReader {
     return response.etag(current.etag()).zxid(state.zxid());
   }
 
-  public static boolean mayRead(HttpCaller caller, ZPath path, State state) {
-    Znode node = state.find(path);
-    return node == null
-        ? !state.policies().hides(caller.identities(), path)
-        : ReadView.of(state).canRead(caller.identities(), path, node);
-  }
-
-  public static void requireRead(HttpCaller caller, ZPath path, State state) {
-    if (!mayRead(caller, path, state)) {
+  /** Returns null if the znode is absent, and throws if it is denied. */
+  public static @Nullable Znode findOrDeny(HttpCaller caller, ZPath path, State state) {
+    CallerView view = caller.view(state);
+    if (view.isDenied(path)) {
       throw denial(caller, path, state);
     }
+    return view.find(path);
   }
 
   private static Problem denial(HttpCaller caller, ZPath path, State state) {

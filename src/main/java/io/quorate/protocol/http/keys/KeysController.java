@@ -94,10 +94,9 @@ class KeysController implements KeysApi {
             .find(key, revision)
             .orElseThrow(
                 () -> new Problem(404, "NONODE", "the key does not exist").atZxid(state.zxid()));
+    HttpCaller caller = httpAuthenticator.authenticate(request);
     boolean isMasked =
-        masks
-            .forPlainRead(options.target(), httpAuthenticator.authenticate(request))
-            .hides(state, keyValue);
+        caller.view(state).masking(masks.forPlainRead(options.target(), caller)).isMasked(keyValue);
     long remainingSeconds = revision == 0 ? remainingSeconds(options, state, keyValue.lease()) : -1;
     return ok(state)
         .json(keyValue.size(), () -> documents.entry(keyValue, isMasked, remainingSeconds));

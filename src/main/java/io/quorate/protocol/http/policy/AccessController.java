@@ -13,10 +13,10 @@ import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.security.auth.Authenticator;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.Clearance;
 import io.quorate.state.EtcdIdentities;
 import io.quorate.state.KeyPermissions;
-import io.quorate.state.RulePermissions;
 import io.quorate.state.State;
 import io.quorate.state.mvcc.KeyRange;
 import io.quorate.state.rules.Rule;
@@ -100,7 +100,7 @@ class AccessController implements AccessApi {
       Bytes key,
       @Nullable Reach reach) {
     List<Identity> identities = caller.identities();
-    var tree = new TreeAccess(state, identities);
+    var tree = new TreeAccess(CallerView.of(state, identities));
     List<ZPath> roots = tree.readableRoots();
     KeyPermissions keys = KeyPermissions.forHttpRead(state, identities);
     Clearance clearance = isOperator ? Clearance.GRANTED : Clearance.of(state, identities);
@@ -118,7 +118,7 @@ class AccessController implements AccessApi {
         Json.permissions(keyPerms),
         editableRules(state, identities),
         mayReadValues ? secretRulesTag(state) : null,
-        state.isAllowedAt(Acl.READ, identities, servicesPath) ? null : servicesAmong(roots),
+        tree.view().mayAt(Acl.READ, servicesPath) ? null : servicesAmong(roots),
         parent == null ? null : tree.writableChildren(parent),
         key.size() == 0 ? null : keys.mayWrite(KeyRange.of(key)),
         reach);
@@ -156,7 +156,7 @@ class AccessController implements AccessApi {
     var paths = new ArrayList<String>();
     for (RuleSet set : state.rules().all()) {
       if (set.scope() instanceof RuleScope.Subtree subtree
-          && RulePermissions.mayAdminister(state, identities, subtree)) {
+          && CallerView.of(state, identities).mayAdminister(subtree)) {
         paths.add(subtree.path().toString());
       }
     }

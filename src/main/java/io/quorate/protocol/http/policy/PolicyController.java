@@ -15,13 +15,12 @@ import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
 import io.quorate.protocol.http.handler.GainWarnings;
 import io.quorate.protocol.http.handler.LockoutGuard;
-import io.quorate.protocol.http.handler.RuleAccess;
 import io.quorate.protocol.http.handler.SettingsCondition;
 import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.protocol.http.handler.WiderAccessGuard;
 import io.quorate.protocol.http.policy.PolicySchemas.Grant;
-import io.quorate.security.auth.AclView;
 import io.quorate.security.auth.Authenticator;
+import io.quorate.security.auth.CallerView;
 import io.quorate.security.tls.SubjectName;
 import io.quorate.server.Coordinator;
 import io.quorate.server.DryRun;
@@ -38,6 +37,8 @@ import io.quorate.state.Precondition.CheckedPolicy;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.mvcc.auth.Accounts;
+import io.quorate.state.rules.RuleScope;
+import io.quorate.state.rules.RuleSet;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
@@ -102,8 +103,8 @@ class PolicyController implements PolicyApi {
             parseGrants(Json.parse(body)),
             () ->
                 stateReader
-                    .stateIfGrantsVisible(httpAuthenticator.authenticate(request), path)
-                    .map(state -> state.policies().at(path))
+                    .viewIfGrantsVisible(httpAuthenticator.authenticate(request), path)
+                    .map(view -> view.state().policies().at(path))
                     .map(Policy::grants));
     requireNotMirrored(request, path);
     lockoutGuard.requireNoPolicyLockout(request, target, path, grants);
@@ -124,8 +125,8 @@ class PolicyController implements PolicyApi {
     }
     Optional<Policies> visible =
         stateReader
-            .stateIfGrantsVisible(httpAuthenticator.authenticate(request), path)
-            .map(State::policies);
+            .viewIfGrantsVisible(httpAuthenticator.authenticate(request), path)
+            .map(view -> view.state().policies());
     Optional<Acl> stored = visible.map(policies -> policies.nearest(path)).map(Policy::grants);
     var change =
         new Command.ChangeGrants(
@@ -216,7 +217,7 @@ class PolicyController implements PolicyApi {
     }
     State state = stateReader.linearizableState();
     // The ETag would let others guess the grants, which include password hashes.
-    if (!state.isAllowedAt(Acl.ADMIN, options.caller().identities(), path)
+    if (!options.caller().view(state).mayAt(Acl.ADMIN, path)
         && !IdempotencyKeys.isRetry(options.idempotencyKey(), state)) {
       throw Problems.noAuth("not allowed to administer " + path, options.caller())
           .atZxid(state.zxid());
@@ -242,7 +243,7 @@ class PolicyController implements PolicyApi {
   private void requireNotMirrored(ApiRequest request, ZPath path) {
     State state = coordinator.state();
     if (MirroredTree.isPolicyMirrored(state, path)
-        && state.isAllowedAt(Acl.ADMIN, httpAuthenticator.authenticate(request).identities(), path)
+        && httpAuthenticator.authenticate(request).view(state).mayAt(Acl.ADMIN, path)
         && MirroredTree.isPolicyMirrored(stateReader.linearizableState(), path)) {
       throw new Problem(
           409,
@@ -348,12 +349,12 @@ class PolicyController implements PolicyApi {
   private static List<PolicySchemas.Policy> documents(State state, HttpCaller caller) {
     var policies = new ArrayList<PolicySchemas.Policy>();
     for (Policy policy : state.policies().all()) {
-      if (state.mayListPolicy(caller.identities(), policy.path())) {
-        boolean isAdmin = state.isAllowedAt(Acl.ADMIN, caller.identities(), policy.path());
+      if (caller.view(state).maySeeGrants(policy.path())) {
+        boolean isAdmin = caller.view(state).mayAt(Acl.ADMIN, policy.path());
         policies.add(
             isAdmin
                 ? document(policy.path(), policy.grants(), etag(policy))
-                : document(policy.path(), AclView.masked(policy.grants()), null));
+                : document(policy.path(), policy.grants().withoutHashes(), null));
       }
     }
     return policies;
@@ -370,9 +371,7 @@ class PolicyController implements PolicyApi {
 
   private static void authorizeExplain(
       State state, ZPath path, List<Identity> subject, HttpCaller caller) {
-    if (!subject.equals(caller.identities())
-        && !state.isAllowedAt(Acl.READ, caller.identities(), path)
-        && !state.isAllowedAt(Acl.ADMIN, caller.identities(), path)) {
+    if (!subject.equals(caller.identities()) && !caller.view(state).maySeeGrants(path)) {
       throw Problems.noAuth("not allowed to read or administer " + path, caller)
           .atZxid(state.zxid());
     }
@@ -403,7 +402,7 @@ class PolicyController implements PolicyApi {
       HttpCaller caller,
       ZPath path,
       Function<List<Acl>, List<List<Identity>>> principals) {
-    if (state.policies().hides(caller.identities(), path)) {
+    if (caller.view(state).hides(path)) {
       var denied =
           new PolicySchemas.PolicyExplained(
               path.toString(),
@@ -424,7 +423,8 @@ class PolicyController implements PolicyApi {
     for (int perm = Acl.READ; perm <= Acl.ADMIN; perm <<= 1) {
       int permission = perm;
       perms |=
-          resolved.stream().anyMatch(identities -> state.isAllowedAt(permission, identities, path))
+          resolved.stream()
+                  .anyMatch(identities -> CallerView.of(state, identities).mayAt(permission, path))
               ? perm
               : 0;
     }
@@ -441,31 +441,37 @@ class PolicyController implements PolicyApi {
                 + describeGrants(policy.grants(), identities));
     reasons.add("the ACL of " + nearest + " grants " + describeGrants(acl, identities));
     // Only a caller that can change the setup at the path learns that its view is incomplete.
-    boolean isAdmin = state.isAllowedAt(Acl.ADMIN, caller.identities(), path);
+    boolean isAdmin = caller.view(state).mayAt(Acl.ADMIN, path);
     var document =
         new PolicySchemas.PolicyExplained(
             path.toString(),
             Json.permissions(perms),
             reasons,
             trueOrAbsent(isAdmin && hasHiddenPoliciesBelow(state, caller, path)),
-            trueOrAbsent(
-                isAdmin && new RuleAccess(state, caller.identities()).hidesRulesWithin(path)),
+            trueOrAbsent(isAdmin && hasHiddenRules(caller.view(state), path)),
             trueOrAbsent(isAdmin && hasHiddenPolicyAbove(state, caller, path)),
             trueOrAbsent(identities.contains(Identity.SUPER)));
     return Response.of(200).zxid(state.zxid()).json(document);
   }
 
+  private static boolean hasHiddenRules(CallerView view, ZPath root) {
+    return view.state().rules().all().stream()
+        .map(RuleSet::scope)
+        .filter(scope -> scope instanceof RuleScope.Subtree(ZPath path) && path.isWithin(root))
+        .anyMatch(scope -> !view.maySeeRules(scope));
+  }
+
   private static boolean hasHiddenPolicyAbove(State state, HttpCaller caller, ZPath path) {
     return !path.isRoot()
         && state.policies().nearest(path.parent()) instanceof Policy above
-        && !state.mayListPolicy(caller.identities(), above.path());
+        && !caller.view(state).maySeeGrants(above.path());
   }
 
   private static boolean hasHiddenPoliciesBelow(State state, HttpCaller caller, ZPath path) {
     return state
         .policies()
         .within(path)
-        .anyMatch(policy -> !state.mayListPolicy(caller.identities(), policy.path()));
+        .anyMatch(policy -> !caller.view(state).maySeeGrants(policy.path()));
   }
 
   private static String describeGrants(Acl acl, List<Identity> identities) {
@@ -477,7 +483,7 @@ class PolicyController implements PolicyApi {
       var singleEntry = new Acl(List.of(entry));
       if (singleEntry.allows(0, identities)) {
         String names = String.join(", ", Json.permissions(entry.perms()));
-        Acl.Entry masked = AclView.masked(singleEntry).entries().getFirst();
+        Acl.Entry masked = singleEntry.withoutHashes().entries().getFirst();
         grants.add(
             (names.isEmpty() ? "nothing" : names) + " to " + masked.scheme() + ":" + masked.id());
       }

@@ -4,7 +4,7 @@ import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.RequestWork;
 import io.quorate.protocol.http.policy.AccessApi.Reach;
 import io.quorate.protocol.http.policy.AccessApi.ReachedPath;
-import io.quorate.security.auth.AclView;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.KeyPermissions;
 import io.quorate.state.Policies.Policy;
 import io.quorate.state.RecipeZnodes;
@@ -36,7 +36,7 @@ final class ReachSearch {
   private static final int BYTES_PER_CHAR = 6;
 
   private final State state;
-  private final List<Identity> caller;
+  private final CallerView caller;
   private final Principal principal;
   private final Map<ZPath, Entry> entries = new HashMap<>();
   private int znodeCount;
@@ -59,7 +59,7 @@ final class ReachSearch {
 
   private ReachSearch(State state, List<Identity> caller, Principal principal) {
     this.state = state;
-    this.caller = caller;
+    this.caller = CallerView.of(state, caller);
     this.principal = principal;
   }
 
@@ -85,7 +85,7 @@ final class ReachSearch {
             .map(entry -> entry.getValue().document())
             .toList();
     // As for a revocation, only an administrator learns whether there are hidden policies.
-    boolean isPartial = hasHiddenPaths || !state.isAllowedAt(Acl.ADMIN, caller, ZPath.ROOT);
+    boolean isPartial = hasHiddenPaths || !caller.mayAt(Acl.ADMIN, ZPath.ROOT);
     return new Reach(paths, keyPermissions(), principal.hasUnknownGroups(), isPartial, isTruncated);
   }
 
@@ -111,10 +111,10 @@ final class ReachSearch {
     int perms = 0;
     for (List<Identity> client :
         principal.clientsIn(policy == null ? List.of(acl) : List.of(policy.grants(), acl))) {
-      granted |= allowedBy(perm -> state.policies().isAllowed(perm, client, path, Acl.OPEN));
-      perms |= allowedBy(perm -> state.isAllowedAt(perm, client, path));
+      granted |= allowedBy(perm -> caller.as(client).may(perm, path, Acl.OPEN));
+      perms |= allowedBy(perm -> caller.as(client).mayAt(perm, path));
     }
-    return new Access(policy, acl, state.mayListPolicy(caller, path), granted, perms);
+    return new Access(policy, acl, caller.maySeeGrants(path), granted, perms);
   }
 
   private void add(ZPath path, Access access) {
@@ -167,7 +167,7 @@ final class ReachSearch {
   private String grantees(Policy policy, Acl acl) {
     List<List<Identity>> clients = principal.clientsIn(List.of(policy.grants(), acl));
     var names = new ArrayList<String>();
-    for (Acl.Entry grant : AclView.masked(matching(policy.grants(), clients)).entries()) {
+    for (Acl.Entry grant : matching(policy.grants(), clients).withoutHashes().entries()) {
       names.add(grant.scheme() + ":" + grant.id());
     }
     return names.isEmpty()
@@ -188,7 +188,7 @@ final class ReachSearch {
   /** Returns null if roles govern the keys, or a policy that the caller may not see. */
   private @Nullable List<String> keyPermissions() {
     boolean isGovernedByRoles = state.keys().accounts().enabled() && !principal.isOperator();
-    if (isGovernedByRoles || !state.mayListPolicy(caller, ZPath.ROOT)) {
+    if (isGovernedByRoles || !caller.maySeeGrants(ZPath.ROOT)) {
       return null;
     }
     Policy policy = state.policies().at(ZPath.ROOT);

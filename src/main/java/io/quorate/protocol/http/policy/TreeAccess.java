@@ -1,21 +1,19 @@
 package io.quorate.protocol.http.policy;
 
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.Policies;
-import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
-import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
-import io.quorate.state.tree.Znode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Finds the parts of the tree in which a caller has permissions. {@link State} and {@link Policies}
- * authorize; this class only chooses the paths to check. Immutable.
+ * Finds the parts of the tree in which a caller has permissions. The view authorizes; this class
+ * only chooses the paths to check. Immutable.
  */
-record TreeAccess(State state, List<Identity> identities) {
+record TreeAccess(CallerView view) {
   private static final int MAX_ROOTS = 1_000;
   private static final int MAX_SCANNED_ZNODES = 10_000;
 
@@ -29,15 +27,15 @@ record TreeAccess(State state, List<Identity> identities) {
     int scanned = 0;
     while (!pending.isEmpty() && roots.size() < MAX_ROOTS) {
       ZPath path = pending.remove();
-      if (!isReadable(path)) {
-        var children = state.tree().children(path);
+      if (view.find(path) == null) {
+        var children = view.children(path, null);
         for (; scanned < MAX_SCANNED_ZNODES && children.next(); scanned++) {
           ZPath child = path.child(children.name());
-          if (state.policies().at(child) == null) {
+          if (view.state().policies().at(child) == null) {
             pending.add(child);
           }
         }
-      } else if (path.isRoot() || !isReadable(path.parent())) {
+      } else if (path.isRoot() || view.find(path.parent()) == null) {
         roots.add(path);
       }
     }
@@ -61,11 +59,11 @@ record TreeAccess(State state, List<Identity> identities) {
   /** Returns no names if {@code parent} is missing or denied. */
   List<String> writableChildren(ZPath parent) {
     var names = new ArrayList<String>();
-    if (isReadable(parent)) {
-      var children = state.tree().children(parent);
+    if (view.find(parent) != null) {
+      var children = view.children(parent, null);
       for (int scanned = 0; scanned < MAX_SCANNED_ZNODES && children.next(); scanned++) {
         String name = children.name();
-        if (state.isAllowed(Acl.WRITE, identities, parent.child(name), children.node())) {
+        if (view.find(Acl.WRITE, parent.child(name)) != null) {
           names.add(name);
         }
       }
@@ -79,22 +77,16 @@ record TreeAccess(State state, List<Identity> identities) {
       return false;
     }
     return Stream.concat(scopes.stream(), roots.stream())
-            .anyMatch(path -> state.isAllowedAt(permission, identities, path))
-        || state
-            .tree()
-            .hasAclEntry(entry -> new Acl(List.of(entry)).allows(permission, identities));
+            .anyMatch(path -> view.mayAt(permission, path))
+        || view.unfilteredTree()
+            .hasAclEntry(entry -> new Acl(List.of(entry)).allows(permission, view.identities()));
   }
 
   /** Returns those of the root and the policies' paths where only an ACL could deny. */
   private Stream<ZPath> scopesThatAllow(int permission) {
-    Policies policies = state.policies();
+    Policies policies = view.state().policies();
     return Stream.concat(Stream.of(ZPath.ROOT), policies.all().stream().map(Policies.Policy::path))
-        .filter(path -> policies.isAllowed(permission, identities, path, Acl.OPEN))
+        .filter(path -> view.may(permission, path, Acl.OPEN))
         .distinct();
-  }
-
-  private boolean isReadable(ZPath path) {
-    Znode node = state.find(path);
-    return node != null && state.isAllowed(Acl.READ, identities, path, node);
   }
 }

@@ -16,9 +16,9 @@ import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.query.Query;
 import io.quorate.query.Query.Result;
 import io.quorate.query.QuerySource;
+import io.quorate.security.auth.CallerView;
 import io.quorate.security.auth.SecretMask;
 import io.quorate.server.discovery.InstanceChanges;
-import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -81,33 +81,23 @@ class QueryController implements QueryApi {
     // The wait for consistency must not hold memory, and the wait for memory must not pin a state.
     stateReader.state(request, target);
     executor.admit();
-    return execute(query, stateReader.latestState(request, target), caller, mask, request, isCsv);
+    CallerView view = caller.view(stateReader.latestState(request, target)).masking(mask);
+    return execute(query, view, caller, request, isCsv);
   }
 
   private Response execute(
-      Query query,
-      State state,
-      HttpCaller caller,
-      SecretMask mask,
-      ApiRequest request,
-      boolean isCsv) {
+      Query query, CallerView view, HttpCaller caller, ApiRequest request, boolean isCsv) {
     Result result =
         executor.execute(
             query,
-            new QuerySource(
-                state,
-                caller.identities(),
-                mask,
-                Instant.now(),
-                clusterTables.forCaller(request),
-                services),
+            new QuerySource(view, Instant.now(), clusterTables.forCaller(request), services),
             caller);
-    Response response = Response.of(200).zxid(state.zxid());
+    Response response = Response.of(200).zxid(view.zxid());
     if (!isCsv) {
       return response.stream(
           "application/json",
           result.bytes(),
-          out -> QueryResultWriter.writeJson(result, state.zxid(), out));
+          out -> QueryResultWriter.writeJson(result, view.zxid(), out));
     }
     if (result.truncated()) {
       response.header("Quorate-Truncated", "true");

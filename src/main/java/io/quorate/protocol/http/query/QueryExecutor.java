@@ -14,7 +14,6 @@ import io.quorate.query.QueryLimits;
 import io.quorate.query.QuerySource;
 import io.quorate.query.syntax.QueryException;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.server.overload.ClientMemory;
 import io.quorate.server.overload.ClientMemoryBudget;
 import io.quorate.server.overload.WorkAdmission;
@@ -60,7 +59,7 @@ class QueryExecutor {
   Result execute(Query query, QuerySource source, HttpCaller caller) {
     var result = new CompletableFuture<Result>();
     var limits = new QueryLimits(settings.timeout(), settings.maxRows(), maxQueryBytes());
-    try (PinnedStates.Pin pin = pinnedStates.pin(ReadView.of(source.state()))) {
+    try (PinnedStates.Pin pin = pinnedStates.pin(source.view())) {
       LongPredicate mayContinue =
           usedBytes -> {
             WorkAdmission.yieldCpu();

@@ -1,7 +1,9 @@
 package io.quorate.protocol.http.recipe;
 
+import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
+import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonRecords;
 import io.quorate.protocol.http.exchange.Problem;
@@ -13,11 +15,11 @@ import io.quorate.protocol.http.handler.ViewReader;
 import io.quorate.protocol.http.recipe.RecipeSchemas.Counter;
 import io.quorate.protocol.http.recipe.RecipeSchemas.CounterRequest;
 import io.quorate.protocol.http.recipe.RecipeSchemas.CounterValue;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.WriteResult;
 import io.quorate.state.Command;
 import io.quorate.state.Outcome;
 import io.quorate.state.RecipeZnodes;
-import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.function.ToLongFunction;
@@ -28,11 +30,17 @@ import org.springframework.stereotype.Controller;
 class CounterController implements CounterApi {
   private static final String RESOURCE = "/counters";
 
+  private final HttpAuthenticator httpAuthenticator;
   private final BodyReader bodyReader;
   private final CommandSubmitter submitter;
   private final LockRequests lockRequests;
 
-  CounterController(BodyReader bodyReader, CommandSubmitter submitter, LockRequests lockRequests) {
+  CounterController(
+      HttpAuthenticator httpAuthenticator,
+      BodyReader bodyReader,
+      CommandSubmitter submitter,
+      LockRequests lockRequests) {
+    this.httpAuthenticator = httpAuthenticator;
     this.bodyReader = bodyReader;
     this.submitter = submitter;
     this.lockRequests = lockRequests;
@@ -66,15 +74,16 @@ class CounterController implements CounterApi {
   public Response read(ApiRequest request) {
     RequestTarget target = RequestTarget.of(request);
     ZPath path = target.znode(RESOURCE);
-    return lockRequests.read(request, target, path, state -> view(state, path));
+    HttpCaller caller = httpAuthenticator.authenticate(request);
+    return lockRequests.read(request, target, path, state -> view(caller.view(state), path));
   }
 
-  private static ViewReader.View<CounterValue> view(State state, ZPath path) {
-    Znode node = state.find(path);
+  private static ViewReader.View<CounterValue> view(CallerView view, ZPath path) {
+    Znode node = view.find(path);
     if (node == null) {
       return ViewReader.View.of(new CounterValue(0), ConditionalHeaders.ABSENT_ETAG);
     }
-    Long value = RecipeZnodes.counterValue(node, state.level());
+    Long value = RecipeZnodes.counterValue(node, view.state().level());
     if (value == null) {
       throw new Problem(
               409, "CONFLICT", path + " is not a counter: its data is not a decimal integer")

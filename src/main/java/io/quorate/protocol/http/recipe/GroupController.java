@@ -94,7 +94,7 @@ class GroupController implements GroupApi {
   private Bytes currentId(ZPath path, long session) {
     State state = await(coordinator.read(Consistency.LINEARIZABLE));
     return WaitQueue.findBySession(state, path, session)
-        .map(lockNode -> state.find(lockNode.path()))
+        .map(lockNode -> lockNode.znodeIn(state))
         .flatMap(Znode::data)
         .orElse(Bytes.EMPTY);
   }
@@ -114,7 +114,7 @@ class GroupController implements GroupApi {
       LockRequests.Requester requester, LockNode lockNode, State state) {
     var document =
         new RecipeSchemas.JoinedGroup(
-            LockNodeDocuments.text(state.find(lockNode.path())),
+            LockNodeDocuments.text(lockNode.znodeIn(state)),
             LockNodeDocuments.isLeader(state, lockNode),
             Json.hex(lockNode.fencingToken()),
             lockNode.name(),

@@ -62,7 +62,7 @@ final class HeldLocks {
         recipes.subscribe(
             watched,
             state -> {
-              if (state.find(lockNode.path()) == null) {
+              if (lockNode.znodeIn(state) == null) {
                 notifyLost(request);
               } else if (!request.completion.isDone()) {
                 onChange.accept(state);
@@ -136,10 +136,8 @@ final class HeldLocks {
    * requesting again, is not deleted.
    */
   void deleteLostNode(Request request, LockNode lockNode) {
-    Znode node = coordinator.state().find(lockNode.path());
-    if (node == null
-        || node.czxid() != lockNode.fencingToken()
-        || anyRequestMatches(other -> lockNode.equals(other.lockNode))) {
+    Znode node = lockNode.znodeIn(coordinator.state());
+    if (node == null || anyRequestMatches(other -> lockNode.equals(other.lockNode))) {
       return;
     }
     if (anyRequestMatches(

@@ -11,7 +11,6 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
-import io.quorate.protocol.http.handler.ViewReader;
 import io.quorate.protocol.http.recipe.RecipeSchemas.HeldLock;
 import io.quorate.protocol.http.recipe.RecipeSchemas.LockRequest;
 import io.quorate.server.recipes.AcquisitionTimes;
@@ -116,7 +115,7 @@ class LockController implements LockApi {
     return switch (status) {
       case AcquireResult.Failed rejected -> {
         Problem problem = lockRequests.toProblem(requester, rejected.rejection(), rejected.state());
-        if (ViewReader.mayRead(requester.caller(), path, rejected.state())) {
+        if (!requester.caller().view(rejected.state()).isDenied(path)) {
           LockNodeDocuments documents =
               LockNodeDocuments.of(rejected.state(), path, requester.caller());
           if (rejected.rejection().code() == ErrorCode.LOCKED) {
@@ -135,7 +134,7 @@ class LockController implements LockApi {
         var document =
             new HeldLock(
                 path.toString(),
-                LockNodeDocuments.text(granted.state().find(granted.lockNode().path())),
+                LockNodeDocuments.text(granted.lockNode().znodeIn(granted.state())),
                 LockNodeDocuments.mode(granted.lockNode()),
                 /* ahead= */ null,
                 granted.lockNode().name(),

@@ -12,6 +12,7 @@ import io.quorate.protocol.http.recipe.RecipeSchemas.LastTurn;
 import io.quorate.protocol.http.recipe.RecipeSchemas.ListedGroup;
 import io.quorate.protocol.http.recipe.RecipeSchemas.Lock;
 import io.quorate.protocol.http.recipe.RecipeSchemas.Place;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.recipes.AcquisitionTimes;
 import io.quorate.state.Command;
 import io.quorate.state.LastGrant;
@@ -73,13 +74,13 @@ final class LockNodeDocuments {
   private final State state;
   private final ZPath path;
   private final WaitQueue waitQueue;
-  private final HttpCaller caller;
+  private final CallerView callerView;
 
   private LockNodeDocuments(State state, ZPath path, HttpCaller caller) {
     this.state = state;
     this.path = path;
     this.waitQueue = WaitQueue.of(state, path);
-    this.caller = caller;
+    this.callerView = caller.view(state);
   }
 
   static LockNodeDocuments of(State state, ZPath path, HttpCaller caller) {
@@ -117,7 +118,7 @@ final class LockNodeDocuments {
         listing.below().stream().map(lock -> lock.lock(acquisitionTimes)).toList();
     var unused = new Lock(root.toString(), 1, List.of(), List.of(), false, null, null, null);
     ViewReader.View<Lock> own =
-        ViewReader.mayRead(caller, root, state)
+        !caller.view(state).isDenied(root)
             ? of(state, root, caller).lock(acquisitionTimes)
             : ViewReader.View.of(unused, DENIED_ROOT_ETAG);
     return own.with(
@@ -144,7 +145,7 @@ final class LockNodeDocuments {
    */
   private static Listing list(
       State state, ZPath root, HttpCaller caller, Predicate<List<LockNode>> isListed) {
-    Predicate<ZPath> isReadable = path -> ViewReader.mayRead(caller, path, state);
+    Predicate<ZPath> isReadable = Predicate.not(caller.view(state)::isDenied);
     List<ZPath> paths =
         RequestWork.compute(
             (long) state.lockNodes().size() * LOCK_NODE_JSON_BYTES,
@@ -193,26 +194,22 @@ final class LockNodeDocuments {
 
   /** Whether the caller may force-release the lock by deleting other clients' lock nodes. */
   private boolean mayRelease() {
-    Znode node = state.find(path);
-    return node != null && state.isAllowed(Acl.DELETE, caller.identities(), path, node);
+    return callerView.find(Acl.DELETE, path) != null;
   }
 
   /** Returns the owner and time of the last once-per-period grant, or null if there was none. */
   @Nullable LastTurn lastGrantDocument() {
-    return lastGrant(state, path)
+    return Optional.ofNullable(callerView.find(path))
+        .flatMap(LastGrant::of)
         .map(
             grant ->
                 new LastTurn(grant.owner(), Instant.ofEpochMilli(grant.grantedMs()).toString()))
         .orElse(null);
   }
 
-  private static Optional<LastGrant> lastGrant(State state, ZPath path) {
-    return Optional.ofNullable(state.find(path)).flatMap(LastGrant::of);
-  }
-
   /** Returns the earliest time at which a once-per-period lock can be granted again. */
   static @Nullable String nextGrantTime(State state, Command.EnterOnce command) {
-    return lastGrant(state, command.lockPath())
+    return LastGrant.at(state, command.lockPath())
         .map(grant -> Instant.ofEpochMilli(grant.nextGrantMs(command.periodMs())).toString())
         .orElse(null);
   }
@@ -230,14 +227,14 @@ final class LockNodeDocuments {
   }
 
   private Place describe(LockNode lockNode, long sinceMs) {
-    Znode node = findIfReadable(lockNode);
+    Znode node = callerView.find(lockNode.path());
     String mode = Objects.requireNonNull(mode(lockNode));
     String fencingToken = Json.hex(lockNode.fencingToken());
     return new Place(text(node), mode, lockNode.name(), fencingToken, sinceMs, ownerSession(node));
   }
 
   private long sinceMs(LockNode lockNode) {
-    Znode node = state.find(lockNode.path());
+    Znode node = lockNode.znodeIn(state);
     return node == null ? 0 : node.ctime();
   }
 
@@ -247,12 +244,6 @@ final class LockNodeDocuments {
    */
   private static String ownerSession(@Nullable Znode node) {
     return Json.hex(node == null ? 0 : node.ephemeralOwner());
-  }
-
-  /** Returns the znode of a lock node, or null if the caller may not read it. */
-  private @Nullable Znode findIfReadable(LockNode lockNode) {
-    ZPath path = lockNode.path();
-    return ViewReader.mayRead(caller, path, state) ? state.find(path) : null;
   }
 
   /** Returns the first {@link #MAX_TEXT_CHARS} characters of a znode's data, decoded as UTF-8. */
@@ -351,7 +342,7 @@ final class LockNodeDocuments {
     List<ViewReader.View<ListedGroup>> groups =
         listing.below().stream().map(LockNodeDocuments::listedGroup).toList();
     ViewReader.View<Group> own =
-        ViewReader.mayRead(caller, root, state)
+        !caller.view(state).isDenied(root)
             ? of(state, root, caller).group()
             : ViewReader.View.of(new Group(null, List.of(), null, null, null), DENIED_ROOT_ETAG);
     return own.with(
@@ -376,7 +367,7 @@ final class LockNodeDocuments {
     var members = new ArrayList<GroupMember>();
     for (LockNode lockNode : lockNodes) {
       if (isGroupMember(lockNode)) {
-        Znode node = findIfReadable(lockNode);
+        Znode node = callerView.find(lockNode.path());
         members.add(
             new GroupMember(
                 text(node),
@@ -399,7 +390,7 @@ final class LockNodeDocuments {
   @Nullable GroupLeader leader() {
     GroupLeader leader = null;
     for (LockNode lockNode : leaders()) {
-      Znode node = findIfReadable(lockNode);
+      Znode node = callerView.find(lockNode.path());
       leader = new GroupLeader(text(node), memberData(node), Json.hex(lockNode.fencingToken()));
     }
     return leader;
@@ -427,7 +418,7 @@ final class LockNodeDocuments {
     long maxZxid = 0;
     long dataBytes = 0;
     for (LockNode lockNode : lockNodes) {
-      Znode node = findIfReadable(lockNode);
+      Znode node = callerView.find(lockNode.path());
       long mzxid = node == null ? 0 : node.mzxid();
       buffer
           .clear()

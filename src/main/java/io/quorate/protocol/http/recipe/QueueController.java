@@ -321,8 +321,7 @@ class QueueController implements QueueApi {
       throw Problem.badArguments("If-None-Match does not apply here; use If-Match");
     }
     State state = stateReader.linearizableState();
-    ViewReader.requireRead(options.caller(), path, state);
-    Znode node = state.find(path);
+    Znode node = ViewReader.findOrDeny(options.caller(), path, state);
     ItemQueue.Config config =
         node == null ? ItemQueue.Config.DEFAULT : ItemQueue.Config.of(path, node, state.level());
     Precondition unchanged =
@@ -373,7 +372,7 @@ class QueueController implements QueueApi {
    * read.
    */
   private ViewReader.View<Queue> queues(State state, ZPath root, HttpCaller caller) {
-    Predicate<ZPath> isReadable = path -> ViewReader.mayRead(caller, path, state);
+    Predicate<ZPath> isReadable = Predicate.not(caller.view(state)::isDenied);
     List<ZPath> below =
         RequestWork.compute(
             state.tree().weightBytes(),

@@ -9,7 +9,6 @@ import io.quorate.state.LockNode;
 import io.quorate.state.State;
 import io.quorate.state.Submission;
 import io.quorate.state.tree.ZPath;
-import io.quorate.state.tree.Znode;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Objects;
@@ -76,11 +75,7 @@ final class ReleaseStateMachine {
 
     /** Whether the granted node is gone, so that the write could only delete a later one. */
     boolean isObsoleteIn(State state) {
-      if (grantedNode == null) {
-        return false;
-      }
-      Znode node = state.find(grantedNode.path());
-      return node == null || node.czxid() != grantedNode.fencingToken();
+      return grantedNode != null && grantedNode.znodeIn(state) == null;
     }
   }
 

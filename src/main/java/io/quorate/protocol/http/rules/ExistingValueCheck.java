@@ -2,6 +2,7 @@ package io.quorate.protocol.http.rules;
 
 import static io.quorate.protocol.http.connection.RequestThread.await;
 
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.rules.ValueValidator;
 import io.quorate.state.KeyPermissions;
 import io.quorate.state.State;
@@ -13,7 +14,6 @@ import io.quorate.state.rules.Rule;
 import io.quorate.state.rules.RuleScope;
 import io.quorate.state.rules.RuleSet;
 import io.quorate.state.rules.Rules;
-import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.FolderType;
 import io.quorate.state.tree.Identity;
@@ -94,7 +94,7 @@ public final class ExistingValueCheck {
         || check(
             scope,
             values.of(path, node.data().orElse(Bytes.EMPTY)),
-            state.isAllowed(Acl.READ, identities, path, node));
+            CallerView.of(state, identities).mayRead(path, node));
   }
 
   private void checkKeys(RuleScope.KeyPrefix scope) {

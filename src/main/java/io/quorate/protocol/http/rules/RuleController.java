@@ -18,8 +18,8 @@ import io.quorate.protocol.http.exchange.TextOrBase64;
 import io.quorate.protocol.http.exchange.Violations;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.CommandSubmitter;
-import io.quorate.protocol.http.handler.RuleAccess;
 import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.Coordinator;
 import io.quorate.server.WriteResult;
 import io.quorate.server.rules.Folders;
@@ -28,7 +28,6 @@ import io.quorate.server.rules.ValueValidator;
 import io.quorate.server.rules.Violation;
 import io.quorate.state.Command;
 import io.quorate.state.MirroredTree;
-import io.quorate.state.RulePermissions;
 import io.quorate.state.State;
 import io.quorate.state.WrittenValue;
 import io.quorate.state.mvcc.KeyRange;
@@ -174,7 +173,7 @@ class RuleController implements RuleApi {
   }
 
   static void requireChangeable(State state, RuleScope scope, HttpCaller caller) {
-    if (!RulePermissions.mayAdminister(state, caller.identities(), scope)) {
+    if (!caller.view(state).mayAdminister(scope)) {
       throw Problems.noAuth("not allowed to administer " + scope, caller).atZxid(state.zxid());
     }
     if (MirroredTree.isMirrored(state, scope)) {
@@ -207,7 +206,7 @@ class RuleController implements RuleApi {
     stateReader.state(request, target);
     Predicate<State> hasChanged =
         state ->
-            scope != null && !new RuleAccess(state, caller.identities()).maySee(scope)
+            scope != null && !caller.view(state).maySeeRules(scope)
                 || !ConditionalHeaders.isCached(
                     request, etag(scope, visibleSets(scope, caller, state), state));
     // The ACL of any znode can decide whether the caller sees a rule.
@@ -219,7 +218,7 @@ class RuleController implements RuleApi {
   /** Returns the rules at {@code scope}, or all that the caller may see if it is null. */
   private static Response readRules(
       ApiRequest request, @Nullable RuleScope scope, HttpCaller caller, State state) {
-    if (scope != null && !new RuleAccess(state, caller.identities()).maySee(scope)) {
+    if (scope != null && !caller.view(state).maySeeRules(scope)) {
       throw Problems.noAuth("not allowed to read or write " + scope, caller).atZxid(state.zxid());
     }
     List<RuleSet> sets = visibleSets(scope, caller, state);
@@ -246,11 +245,11 @@ class RuleController implements RuleApi {
 
   private static List<RuleSet> visibleSets(
       @Nullable RuleScope scope, HttpCaller caller, State state) {
-    var access = new RuleAccess(state, caller.identities());
+    CallerView access = caller.view(state);
     return (scope == null
             ? state.rules().all().stream()
             : Stream.ofNullable(state.rules().at(scope)))
-        .filter(set -> access.maySee(set.scope()))
+        .filter(set -> access.maySeeRules(set.scope()))
         .toList();
   }
 
@@ -283,7 +282,7 @@ class RuleController implements RuleApi {
     Bytes data = Bytes.wrap(bodyReader.readData(request));
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.linearizableState();
-    var access = new RuleAccess(state, caller.identities());
+    CallerView access = caller.view(state);
     var values = new ProposedValues(state, state.rules());
     String path = target.parameter("path");
     if (path == null
@@ -321,7 +320,7 @@ class RuleController implements RuleApi {
     List<Map.Entry<ZPath, Bytes>> proposed = readValues(body.values());
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.linearizableState();
-    var access = new RuleAccess(state, caller.identities());
+    CallerView access = caller.view(state);
     if (!proposed.isEmpty() && proposed.stream().map(Map.Entry::getKey).noneMatch(access::mayUse)) {
       throw Problems.noAuth("not allowed to read or write any of these znodes", caller)
           .atZxid(state.zxid());
@@ -342,7 +341,7 @@ class RuleController implements RuleApi {
                     boolean isNewFolder =
                         entry.getValue().size() == 0
                             && folders.contains(entry.getKey())
-                            && state.find(entry.getKey()) == null;
+                            && access.isAbsent(entry.getKey());
                     if (!isNewFolder && access.mayUse(entry.getKey())) {
                       WrittenValue value = values.of(entry.getKey(), entry.getValue());
                       invalid.add(value, values.validate(value, checks));

@@ -8,11 +8,11 @@ import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.protocol.http.session.SessionSchemas.OpenSession;
 import io.quorate.protocol.http.session.SessionSchemas.SessionList;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.session.SessionDiagnostics;
 import io.quorate.server.session.SessionDiagnostics.Contact;
 import io.quorate.server.session.SessionDiagnostics.EndedSession;
 import io.quorate.server.session.SessionService;
-import io.quorate.state.NamePermissions;
 import io.quorate.state.Session;
 import io.quorate.state.State;
 import io.quorate.state.tree.Identity;
@@ -97,7 +97,7 @@ class SessionListController implements SessionListApi {
         session.member(),
         session.ephemerals(),
         session.paths().stream()
-            .filter(path -> NamePermissions.maySee(state, reader, path))
+            .filter(CallerView.of(state, reader)::maySeeName)
             .map(ZPath::toString)
             .toList(),
         session.contact().map(Contact::protocol).orElse(null),

@@ -3,9 +3,9 @@ package io.quorate.protocol.http.setup;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
-import io.quorate.protocol.http.handler.RuleAccess;
 import io.quorate.protocol.http.rules.ExistingValueCheck;
 import io.quorate.protocol.http.setup.SetupSchemas.Warning;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.rules.InvalidRuleException;
 import io.quorate.server.rules.ValueValidator;
 import io.quorate.state.Command;
@@ -49,7 +49,7 @@ record SetupChecks(State state, HttpCaller caller) {
             root);
       }
     }
-    var access = new RuleAccess(state, caller.identities());
+    CallerView access = caller.view(state);
     for (ZPath path : scope.rulesIn(state).keySet()) {
       if (isDenied.test(path) && !access.mayUse(path)) {
         ZPath root = scope.roots().stream().filter(path::isWithin).findFirst().orElseThrow();
@@ -64,9 +64,10 @@ record SetupChecks(State state, HttpCaller caller) {
   }
 
   void requireNoLockout(Setup setup, ApplySetup command) {
-    Policies target = state.policies().withAll(command.policies());
+    CallerView target =
+        caller.view(state.withPolicies(state.policies().withAll(command.policies())));
     for (Command.OfPolicy change : command.policies()) {
-      if (!target.isAllowed(Acl.ADMIN, caller.identities(), change.path(), Acl.OPEN)) {
+      if (!target.may(Acl.ADMIN, change.path(), Acl.OPEN)) {
         String detail =
             "this setup would take your admin permission at %s; grant it to yourself there, or apply it as an operator of quorate.operators"
                 .formatted(change.path());
@@ -197,9 +198,7 @@ record SetupChecks(State state, HttpCaller caller) {
 
   /** A dead-letter queue may lie outside the setup, whose checks must not probe hidden paths. */
   private boolean isVisible(Setup setup, ZPath path) {
-    return setup.scope().covers(path)
-        || state.isAllowedAt(Acl.READ, caller.identities(), path)
-        || state.isAllowedAt(Acl.ADMIN, caller.identities(), path);
+    return setup.scope().covers(path) || caller.view(state).maySeeGrants(path);
   }
 
   private static boolean isValidated(Rules rules, ZPath queue) {
@@ -220,8 +219,8 @@ record SetupChecks(State state, HttpCaller caller) {
   /** Whether the dead-letter queue is missing, or does not name the queue as its source. */
   private boolean lacksLink(SetQueue set) {
     return set.deadLetterQueue() instanceof ZPath dead
-        && state.isAllowedAt(Acl.READ, caller.identities(), dead)
-        && !(state.find(dead) instanceof Znode node
+        && caller.view(state).mayAt(Acl.READ, dead)
+        && !(caller.view(state).find(dead) instanceof Znode node
             && Objects.equals(
                 set.queue(), ItemQueue.Config.of(dead, node, state.level()).sourceQueue()));
   }

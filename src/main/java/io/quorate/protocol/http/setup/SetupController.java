@@ -121,7 +121,7 @@ class SetupController implements SetupApi {
     var warnings =
         new ArrayList<>(RequestWork.compute(workBytes, () -> checks.checkQueues(setup, command)));
     boolean hasWrites = plan.after().zxid() != state.zxid();
-    long hash = setup.scope().hashOf(state, path -> state.mayListPolicy(caller.identities(), path));
+    long hash = setup.scope().hashOf(state, caller.view(state)::maySeeGrants);
     String etag = "s" + Long.toHexString(hash);
     if (hasWrites) {
       requireUnchanged(ConditionalHeaders.writePrecondition(request, target), etag, state);

@@ -1,6 +1,7 @@
 package io.quorate.protocol.http.setup;
 
 import io.quorate.protocol.http.rules.RuleDocuments;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.Command;
 import io.quorate.state.Command.ApplySetup;
 import io.quorate.state.Command.SetQueue;
@@ -126,13 +127,14 @@ final class SetupDiff {
 
   /** Returns the stored settings of a queue, or their defaults, if the caller may read them. */
   static Optional<SetQueue> readableQueue(State state, List<Identity> caller, ZPath path) {
-    ItemQueue.Config config = ItemQueue.Config.DEFAULT;
-    if (state.find(path) instanceof Znode node) {
-      if (!state.isAllowed(Acl.READ, caller, path, node)) {
-        return Optional.empty();
-      }
-      config = ItemQueue.Config.of(path, node, state.level());
+    CallerView view = CallerView.of(state, caller);
+    if (view.isDenied(path)) {
+      return Optional.empty();
     }
+    ItemQueue.Config config =
+        view.find(path) instanceof Znode node
+            ? ItemQueue.Config.of(path, node, state.level())
+            : ItemQueue.Config.DEFAULT;
     return Optional.of(
         new SetQueue(path, config.maxAttempts(), config.deadLetterQueue(), config.maxItems()));
   }

@@ -4,12 +4,12 @@ import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.rules.RuleDocuments;
 import io.quorate.protocol.http.setup.SetupSchemas.Warning;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.Command;
 import io.quorate.state.Command.SetQueue;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.Policies;
 import io.quorate.state.RecipeZnodes;
-import io.quorate.state.RulePermissions;
 import io.quorate.state.SetupScope;
 import io.quorate.state.State;
 import io.quorate.state.rules.Rule;
@@ -262,7 +262,7 @@ final class SetupReader {
   }
 
   private boolean isStoredMatch(RuleScope scope, String match) {
-    return RulePermissions.mayAdminister(state, caller, scope)
+    return CallerView.of(state, caller).mayAdminister(scope)
         && state.rules().listAt(scope).stream()
             .anyMatch(rule -> match.equals(String.valueOf(rule.match())));
   }

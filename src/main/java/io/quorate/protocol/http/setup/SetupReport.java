@@ -7,6 +7,7 @@ import io.quorate.protocol.http.setup.SetupSchemas.Omission;
 import io.quorate.protocol.http.setup.SetupSchemas.Outside;
 import io.quorate.protocol.http.setup.SetupSchemas.RetainedAccess;
 import io.quorate.protocol.http.setup.SetupSchemas.Warning;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.Command;
 import io.quorate.state.Command.ApplySetup;
 import io.quorate.state.Command.SetQueue;
@@ -101,7 +102,7 @@ record SetupReport(Setup setup, State before, State after, List<Identity> caller
         && !node.acl().equals(Acl.OPEN)
         && after.policies().nearest(path) instanceof Policy policy
         && setup.policies().get(policy.path()) instanceof Grants grants
-        && before.mayListPolicy(caller, path)) {
+        && CallerView.of(before, caller).maySeeGrants(path)) {
       List<String> denied = grants.minus(Grants.of(node.acl())).describe("%s is denied %s");
       String detail =
           "the ACL of %s overrides a grant: %s; change it with quorate acl"
@@ -173,7 +174,7 @@ record SetupReport(Setup setup, State before, State after, List<Identity> caller
   private boolean isGovernedByHiddenPolicy(State state, ZPath path) {
     return state.policies().nearest(path) instanceof Policy policy
         && !setup.scope().covers(policy.path())
-        && !before.mayListPolicy(caller, policy.path());
+        && !CallerView.of(before, caller).maySeeGrants(policy.path());
   }
 
   private Grants lostAt(ZPath path) {
@@ -250,7 +251,9 @@ record SetupReport(Setup setup, State before, State after, List<Identity> caller
                 before.policies().all().stream()
                     .map(Policy::path)
                     .filter(
-                        path -> !setup.scope().covers(path) && before.mayListPolicy(caller, path))))
+                        path ->
+                            !setup.scope().covers(path)
+                                && CallerView.of(before, caller).maySeeGrants(path))))
         .flatMap(Optional::stream)
         .toList();
   }

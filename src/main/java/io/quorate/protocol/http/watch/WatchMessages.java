@@ -4,7 +4,6 @@ import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.TextOrBase64;
-import io.quorate.security.auth.AclView;
 import io.quorate.server.watch.WatchTable.Scope;
 import io.quorate.state.Precondition.Etags;
 import io.quorate.state.RecipeZnodes;
@@ -90,9 +89,9 @@ final class WatchMessages {
           .ifPresent(type -> message.put("contentType", type));
     }
     if (detail == Detail.NODE) {
-      message.put("acl", Json.acl(caller.isSuper() ? event.acl() : AclView.masked(event.acl())));
+      message.put("acl", Json.acl(caller.isSuper() ? event.acl() : event.acl().withoutHashes()));
       if (!event.acl().equals(node.acl())) { // a mirror copies the stored ACL
-        message.put("ownAcl", Json.acl(caller.isSuper() ? node.acl() : AclView.masked(node.acl())));
+        message.put("ownAcl", Json.acl(caller.isSuper() ? node.acl() : node.acl().withoutHashes()));
       }
       switch (node.lifetime()) {
         case Lifetime.Persistent persistent -> message.put("mode", "persistent");

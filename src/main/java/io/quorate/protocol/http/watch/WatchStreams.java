@@ -7,13 +7,11 @@ import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestWork;
-import io.quorate.protocol.http.handler.ViewReader;
 import io.quorate.protocol.http.watch.WatchMessages.Detail;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.Consistency;
 import io.quorate.server.Coordinator;
-import io.quorate.server.history.PathPermissions;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.server.overload.ClientMemory.Kind;
 import io.quorate.server.overload.ClientMemoryBudget;
 import io.quorate.server.watch.WatchTable;
@@ -31,7 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.stereotype.Component;
@@ -156,7 +153,7 @@ final class WatchStreams implements SmartLifecycle {
             needsQuorum ? Consistency.LINEARIZABLE : new Consistency.Session(minZxid))
         .thenCompose(
             state ->
-                !interest.isNew() || ViewReader.mayRead(caller, interest.path(), state)
+                !interest.isNew() || !caller.view(state).isDenied(interest.path())
                     ? CompletableFuture.completedFuture(state)
                     : authorizeSlowly(state, interest, caller));
   }
@@ -189,11 +186,11 @@ final class WatchStreams implements SmartLifecycle {
   }
 
   private static boolean mayWatch(State state, WatchSpec interest, HttpCaller caller) {
-    var permissions = new PathPermissions(state, caller.identities());
-    Supplier<Boolean> search = () -> permissions.mayReadBelow(ReadView.of(state), interest.path());
-    return ViewReader.mayRead(caller, interest.path(), state)
+    CallerView view = caller.view(state);
+    return !view.isDenied(interest.path())
         || (interest.scope().coversChildren()
-            && RequestWork.compute(state.tree().weightBytes(), search));
+            && RequestWork.compute(
+                state.tree().weightBytes(), () -> view.mayReadBelow(interest.path())));
   }
 
   static Problem tooManyStreams() {

@@ -82,7 +82,7 @@ final class CopyPlanner {
     this.from = from;
     this.to = to;
     this.nowMs = nowMs;
-    this.planner = new SubtreePlanner(state, caller);
+    this.planner = new SubtreePlanner(caller.view(state));
     if (to.isWithin(from)) {
       throw Problem.badArguments("the destination " + to + " is within the source " + from)
           .with("path", to.toString());
@@ -113,7 +113,7 @@ final class CopyPlanner {
   }
 
   private void add(State state, HttpCaller caller, ZPath path, Znode node, ParentsChoice parents) {
-    if (!state.isAllowed(Acl.READ, caller.identities(), path, node)) {
+    if (!caller.view(state).mayRead(path, node)) {
       // Omit the znode's path: its name may be as confidential as its data.
       throw Problems.noAuth("not allowed to read all znodes below " + from, caller)
           .atZxid(state.zxid());
@@ -215,8 +215,7 @@ final class CopyPlanner {
     for (Policies.Policy policy : state.policies().all()) {
       boolean appliesToSource =
           policy.equals(state.policies().nearest(from))
-              || (policy.path().isWithin(from)
-                  && state.mayListPolicy(caller.identities(), policy.path()));
+              || (policy.path().isWithin(from) && caller.view(state).maySeeGrants(policy.path()));
       if (appliesToSource && !policy.equals(destinationPolicy)) {
         paths.add(policy.path().toString());
       }

@@ -8,9 +8,8 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.StateReader;
-import io.quorate.security.auth.SecretMask;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
@@ -58,23 +57,16 @@ class DiffController implements DiffApi {
                 () -> Problem.badArguments("\"from\" is required and must be a zxid, e.g. 0x1f"));
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.state(request, target);
-    return diff(
-        state,
-        path,
-        from,
-        target.zxid("to").orElse(state.zxid()),
-        caller,
-        masks.forListing(target, caller));
+    CallerView latest = caller.view(state).masking(masks.forListing(target, caller));
+    return diff(latest, path, from, target.zxid("to").orElse(state.zxid()), caller);
   }
 
-  private Response diff(
-      State state, ZPath root, long from, long to, HttpCaller caller, SecretMask mask) {
+  private Response diff(CallerView latest, ZPath root, long from, long to, HttpCaller caller) {
     if (from > to) {
       throw Problem.badArguments("\"from\" must not be greater than \"to\"");
     }
-    ReadView older =
-        ReadViews.at(from, state, pinnedStates, root, ReadViews.Extent.SUBTREE, caller);
-    ReadView newer = ReadViews.at(to, state, pinnedStates, root, ReadViews.Extent.SUBTREE, caller);
+    CallerView older = ReadViews.at(from, latest, pinnedStates, root, ReadViews.Extent.SUBTREE);
+    CallerView newer = ReadViews.at(to, latest, pinnedStates, root, ReadViews.Extent.SUBTREE);
     var totals =
         new Object() {
           int count;
@@ -84,7 +76,6 @@ class DiffController implements DiffApi {
         older,
         newer,
         root,
-        caller,
         path -> {
           totals.count++;
           totals.bytes += PATH_BYTES + 2L * path.toString().length();
@@ -104,8 +95,8 @@ class DiffController implements DiffApi {
         totals.bytes,
         () -> {
           var changed = new TreeSet<ZPath>();
-          forEachChange(older, newer, root, caller, changed::add);
-          return new DiffDocument(pinnedStates, older, newer, root, List.copyOf(changed), mask);
+          forEachChange(older, newer, root, changed::add);
+          return new DiffDocument(pinnedStates, older, newer, root, List.copyOf(changed));
         });
   }
 
@@ -113,19 +104,15 @@ class DiffController implements DiffApi {
    * Visits the paths within {@code root} that differ, skipping those that the caller may not read.
    */
   private static void forEachChange(
-      ReadView older, ReadView newer, ZPath root, HttpCaller caller, Consumer<ZPath> changed) {
-    newer
-        .tree()
-        .diff(
-            older.tree(),
-            (path, before, after) -> {
-              boolean readable =
-                  (before == null || older.canRead(caller.identities(), path, before))
-                      && (after == null || newer.canRead(caller.identities(), path, after));
-              if (path.isWithin(root) && readable && isChange(before, after)) {
-                changed.accept(path);
-              }
-            });
+      CallerView older, CallerView newer, ZPath root, Consumer<ZPath> changed) {
+    newer.diff(
+        older,
+        root,
+        (path, before, after) -> {
+          if (isChange(before, after)) {
+            changed.accept(path);
+          }
+        });
   }
 
   /**

@@ -6,9 +6,8 @@ import io.quorate.protocol.http.exchange.TextOrBase64;
 import io.quorate.protocol.http.znode.ZnodeSchemas.Difference;
 import io.quorate.protocol.http.znode.ZnodeSchemas.Side;
 import io.quorate.protocol.http.znode.ZnodeSchemas.StatDocument;
-import io.quorate.security.auth.SecretMask;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import io.quorate.state.tree.ZnodeAttribute;
@@ -23,7 +22,7 @@ import tools.jackson.core.JsonGenerator;
 final class DiffDocument extends StreamedDocument {
   private final ZPath root;
   private final List<ZPath> changed;
-  private final SecretMask mask;
+
   private int next = -1;
 
   /**
@@ -32,22 +31,16 @@ final class DiffDocument extends StreamedDocument {
    * @param changed the paths that differ, sorted
    */
   DiffDocument(
-      PinnedStates states,
-      ReadView older,
-      ReadView newer,
-      ZPath root,
-      List<ZPath> changed,
-      SecretMask mask) {
+      PinnedStates states, CallerView older, CallerView newer, ZPath root, List<ZPath> changed) {
     super(states, older, newer);
     this.root = root;
     this.changed = changed;
-    this.mask = mask;
   }
 
   @Override
-  protected boolean writeNext(JsonGenerator json, List<ReadView> views) {
-    ReadView older = views.get(0);
-    ReadView newer = views.get(1);
+  protected boolean writeNext(JsonGenerator json, List<CallerView> views) {
+    CallerView older = views.get(0);
+    CallerView newer = views.get(1);
     if (next < 0) {
       json.writeStartObject();
       json.writeStringProperty("path", root.toString());
@@ -62,13 +55,15 @@ final class DiffDocument extends StreamedDocument {
       return false;
     }
     ZPath path = changed.get(next++);
-    json.writePOJO(change(path, older, newer));
+    if (!older.isDenied(path) && !newer.isDenied(path)) { // access may have ended meanwhile
+      json.writePOJO(change(path, older, newer));
+    }
     return true;
   }
 
-  private Difference change(ZPath path, ReadView older, ReadView newer) {
-    Znode before = older.tree().find(path);
-    Znode after = newer.tree().find(path);
+  private Difference change(ZPath path, CallerView older, CallerView newer) {
+    Znode before = older.find(path);
+    Znode after = newer.find(path);
     return new Difference(
         path.toString(),
         changeKind(before, after),
@@ -92,8 +87,8 @@ final class DiffDocument extends StreamedDocument {
     return before.aversion() != after.aversion() ? "acl" : "children";
   }
 
-  private Side describe(ReadView view, ZPath path, Znode node) {
-    boolean isMasked = mask.hides(view.currentState(), path, node);
+  private static Side describe(CallerView view, ZPath path, Znode node) {
+    boolean isMasked = view.isMasked(path, node);
     var data = TextOrBase64.of(isMasked ? null : node.data().orElse(null));
     return new Side(
         data.text(), data.base64(), isMasked ? true : null, StatDocument.of(node.stat()));

@@ -2,7 +2,7 @@ package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
-import io.quorate.server.history.ReadView;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.RecipeZnodes;
 import io.quorate.state.RecipeZnodes.Content;
@@ -46,10 +46,10 @@ final class LiveRecipes {
   /** See {@link #findDeletedItems}; null until a restore would recreate an item. */
   private @Nullable Map<ZPath, Boolean> hadItemsWhenDeleted;
 
-  LiveRecipes(ReadView target, ZPath root) {
-    this.past = target.tree();
+  LiveRecipes(CallerView target, ZPath root) {
+    this.past = target.unfilteredTree();
     this.pastZxid = target.zxid();
-    this.current = target.currentState();
+    this.current = target.state();
     this.root = root;
   }
 
@@ -57,8 +57,8 @@ final class LiveRecipes {
    * Any queue of the records that no longer exists may have been drained, and is left alone with
    * its descendants.
    */
-  static LiveRecipes ofRecords(ZnodeTree records, State current, ZPath root) {
-    return new LiveRecipes(new ReadView(records, NO_ZXID, current), root);
+  static LiveRecipes ofRecords(ZnodeTree records, CallerView current, ZPath root) {
+    return new LiveRecipes(current.at(records, NO_ZXID), root);
   }
 
   /** Whether {@code path} is a queue of the records that no longer exists. */
@@ -182,11 +182,6 @@ final class LiveRecipes {
   }
 
   private static boolean hasValue(ZnodeTree tree, ZPath path, @Nullable Znode node) {
-    return node != null
-        && switch (Content.of(node)) {
-          case VALUE -> true;
-          case QUEUE_SETTINGS -> !RecipeZnodes.hasQueueSettings(tree, path, node);
-          case EMPTY, LAST_GRANT, BARRIER_ROUND -> false;
-        };
+    return node != null && RecipeZnodes.contentOf(tree, path, node) == Content.VALUE;
   }
 }

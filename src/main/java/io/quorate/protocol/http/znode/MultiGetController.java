@@ -14,8 +14,8 @@ import io.quorate.protocol.http.exchange.StreamedDocument;
 import io.quorate.protocol.http.exchange.TextOrBase64;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.server.monitoring.AuditLog;
 import io.quorate.state.RecipeZnodes;
 import io.quorate.state.State;
@@ -68,14 +68,13 @@ class MultiGetController implements MultiGetApi {
     HttpCaller caller = httpAuthenticator.authenticate(request);
     Set<ZPath> paths = parsePaths(request);
     State state = stateReader.state(request, RequestTarget.of(request));
-    ReadView view = ReadView.of(state);
+    CallerView view = caller.view(state);
     var found = new ArrayList<ZPath>();
     long pathBytes = 0;
     long dataBytes = 0;
     for (ZPath path : paths) {
       ClearanceGuard.requireVisible(state, caller, path);
-      if (state.find(path) instanceof Znode node) {
-        ReadViews.requireRead(view, caller, path, node);
+      if (ReadViews.findOrDeny(view, caller, path) instanceof Znode node) {
         found.add(path);
         pathBytes += PATH_OVERHEAD_BYTES + path.toString().length();
         dataBytes += node.dataLength();
@@ -85,10 +84,11 @@ class MultiGetController implements MultiGetApi {
     auditLog.logReads(AuditLog.Protocol.HTTP, caller.identities(), "POST /get", found);
     Response response = Response.of(200).zxid(state.zxid());
     if (pathBytes + dataBytes <= STREAMING_THRESHOLD_BYTES) {
-      List<Value> values = found.stream().map(path -> value(view, path)).toList();
+      List<Value> values = found.stream().map(path -> value(view, caller, path)).toList();
       return response.json(new Values(Json.hex(state.zxid()), values));
     }
-    return response.stream(Api.JSON, pathBytes, new ValuesDocument(pinnedStates, view, found));
+    return response.stream(
+        Api.JSON, pathBytes, new ValuesDocument(pinnedStates, view, caller, found));
   }
 
   private Set<ZPath> parsePaths(ApiRequest request) {
@@ -108,8 +108,8 @@ class MultiGetController implements MultiGetApi {
     return paths;
   }
 
-  private static Value value(ReadView view, ZPath path) {
-    Znode node = ReadViews.require(view, path);
+  private static Value value(CallerView view, HttpCaller caller, ZPath path) {
+    Znode node = ReadViews.require(view, caller, path);
     var data = TextOrBase64.of(node.data().orElse(null));
     return new Value(
         path.toString(),
@@ -122,17 +122,20 @@ class MultiGetController implements MultiGetApi {
 
   /** Streams {@link Values}. */
   private static final class ValuesDocument extends StreamedDocument {
+    private final HttpCaller caller;
     private final Iterator<ZPath> paths;
     private boolean started;
 
-    ValuesDocument(PinnedStates pinnedStates, ReadView view, List<ZPath> paths) {
+    ValuesDocument(
+        PinnedStates pinnedStates, CallerView view, HttpCaller caller, List<ZPath> paths) {
       super(pinnedStates, view);
+      this.caller = caller;
       this.paths = paths.iterator();
     }
 
     @Override
-    protected boolean writeNext(JsonGenerator json, List<ReadView> views) {
-      ReadView view = views.getFirst();
+    protected boolean writeNext(JsonGenerator json, List<CallerView> views) {
+      CallerView view = views.getFirst();
       if (!started) {
         started = true;
         json.writeStartObject();
@@ -140,7 +143,7 @@ class MultiGetController implements MultiGetApi {
         json.writeArrayPropertyStart("znodes");
       }
       if (paths.hasNext()) {
-        json.writePOJO(value(view, paths.next()));
+        json.writePOJO(value(view, caller, paths.next()));
         return true;
       }
       json.writeEndArray();

@@ -3,8 +3,8 @@ package io.quorate.protocol.http.znode;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.tree.ZPath;
-import io.quorate.state.tree.ZnodeTree;
 import java.util.Base64;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -27,12 +27,12 @@ record PageToken(String listingId, long zxid, String scope, String after) {
    * Keeps a token short enough for a URL. A long name becomes its prefix, a slash, and the number
    * of children between the two, which is the same on every member at the token's zxid.
    */
-  static String abbreviate(String name, ZnodeTree tree, ZPath parent) {
+  static String abbreviate(String name, CallerView view, ZPath parent) {
     if (name.length() <= MAX_NAME_CHARS) {
       return name;
     }
     String prefix = name.substring(0, MAX_NAME_CHARS);
-    ZnodeTree.ChildCursor children = tree.childrenAfter(parent, prefix);
+    CallerView.Children children = view.children(parent, prefix);
     int skipped = 0;
     while (children.next() && !children.name().equals(name)) {
       skipped++;
@@ -41,12 +41,12 @@ record PageToken(String listingId, long zxid, String scope, String after) {
   }
 
   /** Reverts {@link #abbreviate}. */
-  String lastName(ZnodeTree tree, ZPath parent) {
+  String lastName(CallerView view, ZPath parent) {
     Matcher parts = ABBREVIATION.matcher(after);
     if (!parts.matches()) {
       return after;
     }
-    ZnodeTree.ChildCursor children = tree.childrenAfter(parent, parts.group(1));
+    CallerView.Children children = view.children(parent, parts.group(1));
     for (int skipped = Integer.parseInt(parts.group(2)); skipped >= 0; skipped--) {
       if (!children.next()) {
         throw gone();

@@ -1,10 +1,11 @@
 package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.connection.VirtualThreadExecutor;
+import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.Clock;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.state.tree.ZPath;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -71,7 +72,7 @@ final class PagedListings {
   }
 
   /** Pins {@code view} for a new listing and returns the listing ID to use in page tokens. */
-  synchronized String open(ReadView view, ZPath path) {
+  synchronized String open(CallerView view, ZPath path) {
     long now = clock.monotonicMs();
     evict(now);
     byte[] bytes = new byte[ID_BYTES];
@@ -101,7 +102,7 @@ final class PagedListings {
   }
 
   /** Returns the listing's state and renews its timeout; empty if this member has not pinned it. */
-  synchronized Optional<ReadView> resume(String id, ZPath path) {
+  synchronized Optional<CallerView> resume(String id, ZPath path, HttpCaller caller) {
     long now = clock.monotonicMs();
     evict(now);
     Listing listing = listings.get(id);
@@ -112,7 +113,7 @@ final class PagedListings {
     if (!listing.path.equals(path)) {
       throw Problem.badArguments("the page token belongs to " + listing.path);
     }
-    return listing.pin.access();
+    return listing.pin.access().map(view -> view.as(caller.identities()));
   }
 
   /**

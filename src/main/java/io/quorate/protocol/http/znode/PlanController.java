@@ -12,12 +12,11 @@ import io.quorate.protocol.http.exchange.RequestWork;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
 import io.quorate.protocol.http.handler.StateReader;
+import io.quorate.security.auth.CallerView;
 import io.quorate.security.auth.SecretMask;
-import io.quorate.server.history.ReadView;
 import io.quorate.server.monitoring.AuditLog;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
-import io.quorate.state.tree.Znode;
 import java.util.List;
 import org.springframework.stereotype.Controller;
 
@@ -56,16 +55,15 @@ class PlanController implements PlanApi {
     State state = stateReader.linearizableState();
     ZPath root = page.root();
     ClearanceGuard.requireVisible(state, caller, root);
-    if (state.tree().find(root) instanceof Znode node) {
-      ReadViews.requireRead(ReadView.of(state), caller, root, node);
-    }
+    CallerView view = caller.view(state).masking(mask);
+    ReadViews.findOrDeny(view, caller, root);
     // The request's own audit record names no path, because the path is in its body.
     auditLog.logReads(AuditLog.Protocol.HTTP, caller.identities(), "POST /plan", List.of(root));
     SecretMask comparisons =
         SecretMask.revealing(
             name -> auditLog.logComparison(AuditLog.Protocol.HTTP, caller.identities(), name));
-    var planner = new RecordPlanner(page, state, caller, mask, comparisons);
-    var writer = new PlanStepWriter(page, state, caller, mask);
+    var planner = new RecordPlanner(page, view, caller, comparisons);
+    var writer = new PlanStepWriter(page, view);
     List<PlanStep> steps =
         RequestWork.compute(
             body.length + state.tree().weightBytes(), () -> writer.write(planner.plan()));

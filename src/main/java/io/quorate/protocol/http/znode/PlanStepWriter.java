@@ -1,20 +1,18 @@
 package io.quorate.protocol.http.znode;
 
-import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.RequestWork;
 import io.quorate.protocol.http.exchange.TextOrBase64;
 import io.quorate.protocol.http.znode.PlanApi.PlanStep;
 import io.quorate.protocol.http.znode.RecordPage.Mode;
 import io.quorate.protocol.http.znode.RestoreApi.RestoreChange;
+import io.quorate.security.auth.CallerView;
 import io.quorate.security.auth.SecretMask;
 import io.quorate.state.Command;
 import io.quorate.state.Precondition;
-import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
-import io.quorate.state.tree.ProvisionalAcl;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.ArrayList;
@@ -53,9 +51,7 @@ final class PlanStepWriter {
   }
 
   private final RecordPage page;
-  private final State state;
-  private final HttpCaller caller;
-  private final SecretMask mask;
+  private final CallerView view;
   private final List<PlanStep> steps = new ArrayList<>();
 
   /** The paths whose first step has the condition. A later one may be in another transaction. */
@@ -68,11 +64,9 @@ final class PlanStepWriter {
   private long oldValueBytes;
   private long bytes;
 
-  PlanStepWriter(RecordPage page, State state, HttpCaller caller, SecretMask mask) {
+  PlanStepWriter(RecordPage page, CallerView view) {
     this.page = page;
-    this.state = state;
-    this.caller = caller;
-    this.mask = mask;
+    this.view = view;
   }
 
   List<PlanStep> write(SubtreePlanner.Plan plan) {
@@ -123,7 +117,7 @@ final class PlanStepWriter {
       }
     }
     lastAcls.values().stream()
-        .filter(set -> ProvisionalAcl.additionalEntry(set.acl(), caller.identities()).isPresent())
+        .filter(set -> DeferredAcls.additionalEntry(set.acl(), view.identities()).isPresent())
         .forEach(spanning::add);
     return spanning;
   }
@@ -166,15 +160,16 @@ final class PlanStepWriter {
     boolean needsValue = RestoreBatches.dataOf(operation) instanceof Bytes data && data.size() > 0;
     boolean replacesVersion =
         !(operation instanceof Command.Create || operation instanceof Command.Sequence);
-    Znode current = replacesVersion ? state.tree().find(path) : null;
-    if (current != null && !state.isAllowed(Acl.READ, caller.identities(), path, current)) {
-      current = null; // the final ACL of a folder that was taken for missing
-    }
+    // An unreadable folder was taken for missing, and gets its final ACL.
+    Znode current = replacesVersion ? view.find(path) : null;
     ObjectNode json = toJson(operation, needsValue);
     boolean setsAcl = operation instanceof Command.SetAcl;
     // A put may recreate the znode.
     boolean isFirstAcl = (setsAcl || operation instanceof Command.Put) && withNewAcl.add(path);
-    if (current != null && setsAcl && isFirstAcl && PreviewGuard.hasStableAclEtag(state, path)) {
+    if (current != null
+        && setsAcl
+        && isFirstAcl
+        && PreviewGuard.hasStableAclEtag(view.state(), path)) {
       json.put("etag", Precondition.Etags.acl(current));
     }
     boolean hasValues = change != null && !change.equals("acl");
@@ -196,19 +191,18 @@ final class PlanStepWriter {
   }
 
   private boolean isMasked(ZPath path) {
-    if (mask != SecretMask.ALL) {
+    if (view.mask() != SecretMask.ALL) {
       return false;
     }
     boolean isMarked = page.find(path) instanceof DesiredRecord record && record.fields().secret();
-    return isMarked
-        || (state.rules().isSecret(path) && !state.policies().hides(caller.identities(), path));
+    return isMarked || view.isSecret(path);
   }
 
   private @Nullable Bytes oldValue(ZPath path, Znode node) {
     boolean isWanted =
         oldValueCount++ < page.request().oldValues()
             && oldValueBytes + node.dataLength() <= MAX_OLD_VALUE_BYTES;
-    if (!isWanted || mask.hides(state, path, node)) {
+    if (!isWanted || view.isMasked(path, node)) {
       return null;
     }
     oldValueBytes += node.dataLength();

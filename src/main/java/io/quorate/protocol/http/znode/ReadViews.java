@@ -6,18 +6,16 @@ import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestWork;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.history.KeptTrees;
-import io.quorate.server.history.PathPermissions;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.state.State;
 import io.quorate.state.history.PurgedValues;
-import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import org.jspecify.annotations.Nullable;
 
-/** Lookups in a {@link ReadView} that throw an HTTP {@link Problem} on failure. */
+/** Lookups in a {@link CallerView} that throw an HTTP {@link Problem} on failure. */
 final class ReadViews {
   /** The heap of a reconstructed tree, as a multiple of the history that is undone for it. */
   private static final int DECODED_SIZE_FACTOR = 3;
@@ -28,7 +26,8 @@ final class ReadViews {
    * Returns the tree as of {@code zxid}, inclusive; fails with 410 if that zxid is older than the
    * retained history.
    */
-  static ReadView at(long zxid, State state, PinnedStates pinnedStates) {
+  private static CallerView at(long zxid, CallerView latest, PinnedStates pinnedStates) {
+    State state = latest.state();
     if (zxid > state.zxid()) {
       throw Problem.badArguments(
           Json.hex(zxid) + " is in the future; the current zxid is " + Json.hex(state.zxid()));
@@ -37,7 +36,7 @@ final class ReadViews {
       RequestWork.reserveUpTo(DECODED_SIZE_FACTOR * state.history().encodedBytesAfter(zxid));
     }
     return pinnedStates
-        .at(zxid, state)
+        .at(zxid, latest)
         .orElseThrow(
             () ->
                 Problem.gone("zxid " + Json.hex(zxid) + " is older than the retained history")
@@ -55,27 +54,23 @@ final class ReadViews {
    * Returns a tree in which the znode or subtree at {@code root} is as of {@code zxid}, from the
    * history or else from kept versions. Fails with 410 if a value is not retained or was purged.
    */
-  static ReadView at(
-      long zxid,
-      State state,
-      PinnedStates pinnedStates,
-      ZPath root,
-      Extent extent,
-      HttpCaller caller) {
+  static CallerView at(
+      long zxid, CallerView latest, PinnedStates pinnedStates, ZPath root, Extent extent) {
+    State state = latest.state();
     if (zxid < state.history().retainedAfter() && state.rules().isInKeepingScope(root)) {
-      return fromKeptVersions(zxid, state, root, extent, caller);
+      return fromKeptVersions(zxid, latest, root, extent);
     }
-    ReadView view = at(zxid, state, pinnedStates);
+    CallerView view = at(zxid, latest, pinnedStates);
     if (zxid < state.kept().lastPurgeZxid()) {
-      requireNotPurged(view, root, view.tree().find(root), caller);
+      requireNotPurged(view, root, view.unfilteredTree().find(root));
       if (extent == Extent.SUBTREE) {
         state
             .tree()
             .diff(
-                view.tree(),
+                view.unfilteredTree(),
                 (path, before, after) -> {
                   if (path.isWithin(root)) {
-                    requireNotPurged(view, path, before, caller);
+                    requireNotPurged(view, path, before);
                   }
                 });
       }
@@ -83,14 +78,15 @@ final class ReadViews {
     return view;
   }
 
-  private static ReadView fromKeptVersions(
-      long zxid, State state, ZPath root, Extent extent, HttpCaller caller) {
+  private static CallerView fromKeptVersions(
+      long zxid, CallerView latest, ZPath root, Extent extent) {
+    State state = latest.state();
     KeptTrees.Result result =
         extent == Extent.ZNODE
             ? KeptTrees.znodeAt(state, root, zxid)
             : keptSubtree(state, root, zxid);
     return switch (result) {
-      case KeptTrees.Found found -> new ReadView(found.tree(), zxid, state);
+      case KeptTrees.Found found -> latest.at(found.tree(), zxid);
       case KeptTrees.Incomplete incomplete ->
           throw Problem.gone(
                   "zxid "
@@ -101,8 +97,7 @@ final class ReadViews {
               .with("oldest", Json.hex(state.history().retainedAfter()))
               .atZxid(state.zxid());
       case KeptTrees.Unknown(ZPath path) -> {
-        boolean isReadable =
-            state.find(path) != null && state.isAllowedAt(Acl.READ, caller.identities(), path);
+        boolean isReadable = latest.find(path) != null;
         throw Problem.gone(
                 "zxid "
                     + Json.hex(zxid)
@@ -124,22 +119,15 @@ final class ReadViews {
         () -> KeptTrees.subtreeAt(state, root, zxid));
   }
 
-  private static void requireNotPurged(
-      ReadView view, ZPath path, @Nullable Znode node, HttpCaller caller) {
+  private static void requireNotPurged(CallerView view, ZPath path, @Nullable Znode node) {
     if (node != null && PurgedValues.isPurged(node)) {
       throw Problem.gone(
               "an operator has purged the value that "
-                  + (view.canRead(caller.identities(), path, node) ? path : "a znode")
+                  + (view.mayRead(path, node) ? path : "a znode")
                   + " had at zxid "
                   + Json.hex(view.zxid())
                   + "; use a later zxid or another path")
-          .atZxid(view.currentState().zxid());
-    }
-  }
-
-  static void requireRead(ReadView view, HttpCaller caller, ZPath path, Znode node) {
-    if (!view.canRead(caller.identities(), path, node)) {
-      throw readDenied(view, caller, path);
+          .atZxid(view.state().zxid());
     }
   }
 
@@ -147,30 +135,35 @@ final class ReadViews {
    * Denies a read that has omitted what the caller may not read and found nothing else, unless the
    * caller may read something at {@code root}. An empty result would claim that nothing is there.
    */
-  static void requireAnyReadable(ReadView view, HttpCaller caller, ZPath root, Extent extent) {
-    var permissions = new PathPermissions(view.currentState(), caller.identities());
+  static void requireAnyReadable(CallerView view, HttpCaller caller, ZPath root, Extent extent) {
     boolean mayRead =
-        permissions.mayRead(root)
+        view.mayReadHistory(root)
             || (extent == Extent.SUBTREE
                 && RequestWork.compute(
-                    view.tree().weightBytes(), () -> permissions.mayReadBelow(view, root)));
+                    view.unfilteredTree().weightBytes(), () -> view.mayReadBelow(root)));
     if (!mayRead) {
       throw readDenied(view, caller, root);
     }
   }
 
-  private static Problem readDenied(ReadView view, HttpCaller caller, ZPath path) {
+  private static Problem readDenied(CallerView view, HttpCaller caller, ZPath path) {
     return Problems.noAuth("not allowed to read " + path, caller)
         .with("path", path.toString())
         .atZxid(view.zxid());
   }
 
-  /**
-   * Returns the znode, or fails with 404 and the ETag with which a long poll can wait for its
-   * creation.
-   */
-  static Znode require(ReadView view, ZPath path) {
-    Znode node = view.tree().find(path);
+  /** Returns null if the znode is absent, and throws if it is denied. */
+  static @Nullable Znode findOrDeny(CallerView view, HttpCaller caller, ZPath path) {
+    Znode node = view.find(path);
+    if (node == null && !view.isAbsent(path)) {
+      throw readDenied(view, caller, path);
+    }
+    return node;
+  }
+
+  /** Like {@link #findOrDeny}, with a 404 whose ETag lets a long poll wait for the creation. */
+  static Znode require(CallerView view, HttpCaller caller, ZPath path) {
+    Znode node = findOrDeny(view, caller, path);
     if (node == null) {
       throw ConditionalHeaders.absent(Problems.noNode(path)).atZxid(view.zxid());
     }

@@ -9,9 +9,8 @@ import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestWork;
 import io.quorate.protocol.http.znode.PlanApi.SkippedZnode;
 import io.quorate.protocol.http.znode.RecordPage.Mode;
-import io.quorate.security.auth.AclView;
+import io.quorate.security.auth.CallerView;
 import io.quorate.security.auth.SecretMask;
-import io.quorate.server.discovery.ListedChildren;
 import io.quorate.state.Command;
 import io.quorate.state.RecipeRole;
 import io.quorate.state.RecipeZnodes;
@@ -53,8 +52,8 @@ final class RecordPlanner {
   private final RecordPage page;
   private final State state;
   private final HttpCaller caller;
-  private final SecretMask mask;
-  private final SecretMask comparisons;
+  private final CallerView view;
+  private final CallerView comparisons;
   private final SubtreePlanner planner;
 
   /** Null unless the records are restored. */
@@ -67,17 +66,16 @@ final class RecordPlanner {
   private long noteBytes;
 
   /**
-   * @param mask hides the secrets that are not worth an audit record just to be counted
+   * @param view masks the secrets that are not worth an audit record just to be counted
    * @param comparisons audits each secret that is compared with a record
    */
-  RecordPlanner(
-      RecordPage page, State state, HttpCaller caller, SecretMask mask, SecretMask comparisons) {
+  RecordPlanner(RecordPage page, CallerView view, HttpCaller caller, SecretMask comparisons) {
     this.page = page;
-    this.state = state;
+    this.state = view.state();
     this.caller = caller;
-    this.mask = mask;
-    this.comparisons = comparisons;
-    this.planner = new SubtreePlanner(state, caller);
+    this.view = view;
+    this.comparisons = view.masking(comparisons);
+    this.planner = new SubtreePlanner(view);
   }
 
   /**
@@ -93,7 +91,7 @@ final class RecordPlanner {
       if (page.root().isWithin(SYSTEM_PATH)) {
         throw Problem.badArguments(SYSTEM_PATH + " cannot be restored");
       }
-      recipes = LiveRecipes.ofRecords(recordTree(), state, page.root());
+      recipes = LiveRecipes.ofRecords(recordTree(), view, page.root());
     }
     if (page.next() instanceof ZPath next) {
       planner.expect(next);
@@ -152,7 +150,9 @@ final class RecordPlanner {
       top = requireNonNullElse(unmatchedRoot, path);
       remove(path, node, top);
     }
-    return node.numChildren() == 0 || !canRead(path, node) || visitChildren(path, isResumed, top);
+    return node.numChildren() == 0
+        || !view.mayRead(path, node)
+        || visitChildren(path, isResumed, top);
   }
 
   private boolean visitChildren(ZPath parent, boolean isResumed, @Nullable ZPath unmatchedRoot) {
@@ -167,9 +167,10 @@ final class RecordPlanner {
         return false;
       }
     }
-    var children = new ListedChildren(state.tree(), parent, after, List.of());
+    CallerView.Children children = view.childrenToTransfer(parent, after);
     while (children.next()) {
-      if (!visit(parent.child(children.name()), children.node(), unmatchedRoot)) {
+      ZPath child = parent.child(children.name());
+      if (!visit(child, Objects.requireNonNull(state.find(child)), unmatchedRoot)) {
         return false;
       }
     }
@@ -203,7 +204,7 @@ final class RecordPlanner {
     if (current == null) {
       String type = isEmptyFolder ? FolderType.CONTENT_TYPE : record.fields().contentType();
       create(record, type, requireNonNullElse(record.acl(), Acl.UNSPECIFIED));
-    } else if (!canRead(path, current)) {
+    } else if (!view.mayRead(path, current)) {
       passUnreadable(record, current);
     } else if (record.fields().folder()) {
       updateFolder(record, current, isEmptyFolder);
@@ -278,7 +279,7 @@ final class RecordPlanner {
     if (!page.request().keep() || takesFirstValue(record, current)) {
       return false;
     }
-    if (mask.hides(state, record.path(), current) || !record.hasDataOf(current)) {
+    if (view.isMasked(record.path(), current) || !record.hasDataOf(current)) {
       keptValueCount++;
     }
     return true;
@@ -334,7 +335,8 @@ final class RecordPlanner {
   /** The names in this page may raise the derived counter of a folder of an earlier one. */
   private void continueCounter(DesiredRecord record) {
     Znode current = findListed(record.path());
-    int known = current != null && canRead(record.path(), current) ? current.childCreations() : 0;
+    int known =
+        current != null && view.mayRead(record.path(), current) ? current.childCreations() : 0;
     if (record.fields().sequence() <= 0 && page.counterOf(record) > known) {
       planner.raiseCounter(record.path(), page.counterOf(record));
     }
@@ -345,7 +347,7 @@ final class RecordPlanner {
     if (record.acl() instanceof Acl acl && current.aversion() == 0) {
       var resolved = new Acl(acl.resolveFor(caller.identities(), Acl.ExternalSchemes.SUPPORTED));
       if (DeferredAcls.isProvisional(resolved, current.acl(), caller.identities())
-          && isAdmin(record.path(), current)) {
+          && view.may(Acl.ADMIN, record.path(), current)) {
         planner.finishAcl(record.path(), acl);
       }
     }
@@ -355,9 +357,7 @@ final class RecordPlanner {
   private void restoreAncestor(DesiredRecord record) {
     ZPath path = record.path();
     boolean isFirstPage = page.request().from() == null;
-    if (isFirstPage
-        && !state.policies().hides(caller.identities(), path)
-        && !state.tree().contains(path)) {
+    if (isFirstPage && !view.hides(path) && !state.tree().contains(path)) {
       create(record, record.fields().contentType(), requireNonNullElse(record.acl(), Acl.OPEN));
     }
   }
@@ -386,7 +386,8 @@ final class RecordPlanner {
     Set<ZnodeAttribute> selected = EnumSet.allOf(ZnodeAttribute.class);
     // A caller who sees the digests masked must not be able to test one.
     boolean looksEqual =
-        !isAdmin(path, current) && AclView.masked(acl).equals(AclView.masked(current.acl()));
+        !view.may(Acl.ADMIN, path, current)
+            && acl.withoutHashes().equals(current.acl().withoutHashes());
     if (!page.request().restoreAcls() || looksEqual) {
       selected.remove(ZnodeAttribute.ACL);
     }
@@ -401,13 +402,13 @@ final class RecordPlanner {
             ? current.data().orElse(null)
             : record.valueInsteadOf(current);
     Znode desired = record.toZnode(value, type, acl, page.counterOf(record));
-    add(ZnodeDifference.toRestore(path, desired, current, selected, state, caller));
+    add(ZnodeDifference.toRestore(path, desired, current, selected, view));
   }
 
   private boolean skipsRecipe(ZPath path, LiveRecipes liveRecipes) {
     Optional<ZPath> owner = liveRecipes.ownerOf(path);
     owner
-        .filter(recipe -> state.isAllowedAt(Acl.READ, caller.identities(), recipe))
+        .filter(recipe -> view.mayAt(Acl.READ, recipe))
         .ifPresent(
             recipe ->
                 skip(recipe, liveRecipes.isDeletedQueue(recipe) ? "deleted-queue" : "in-use"));
@@ -433,7 +434,7 @@ final class RecordPlanner {
 
   private boolean hasSameData(DesiredRecord record, Znode current) {
     return record.size() == current.dataLength()
-        && !comparisons.hides(state, record.path(), current)
+        && !comparisons.isMasked(record.path(), current)
         && record.hasDataOf(current);
   }
 
@@ -444,23 +445,15 @@ final class RecordPlanner {
   /** Returns the znode, unless the caller can neither read it nor list its parent. */
   private @Nullable Znode findListed(ZPath path) {
     Znode node = state.tree().find(path);
-    return node != null && (canRead(path, node) || mayListParent(path)) ? node : null;
+    return node != null && (view.mayRead(path, node) || mayListParent(path)) ? node : null;
   }
 
   private boolean mayListParent(ZPath path) {
-    return state.isAllowedAt(Acl.READ, caller.identities(), path.parent());
-  }
-
-  private boolean canRead(ZPath path, Znode node) {
-    return state.isAllowed(Acl.READ, caller.identities(), path, node);
-  }
-
-  private boolean isAdmin(ZPath path, Znode node) {
-    return state.isAllowed(Acl.ADMIN, caller.identities(), path, node);
+    return view.mayAt(Acl.READ, path.parent());
   }
 
   private void requireReadable(ZPath path, Znode node) {
-    if (!canRead(path, node)) {
+    if (!view.mayRead(path, node)) {
       throw Problems.noAuth("cannot compare " + path + ": read permission denied", caller)
           .with("path", path.toString())
           .atZxid(state.zxid());

@@ -12,7 +12,6 @@ import io.quorate.state.history.EventPosition;
 import io.quorate.state.history.History;
 import io.quorate.state.history.HistoryEntry;
 import io.quorate.state.history.PurgedValues;
-import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Stat;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
@@ -135,9 +134,7 @@ final class ReplayedReads {
     State state = replay.state();
     Recovered read = recovered.get(Version.of(path, found.stat()));
     // Callers with different addresses or groups share their keys.
-    if (read == null
-        || !state.isAllowedInHistory(
-            Acl.READ, caller.identities(), path, read.node, read.position)) {
+    if (read == null || !caller.view(state).mayRead(path, read.node, read.position)) {
       throw gone(path);
     }
     return new Outcome.Found(

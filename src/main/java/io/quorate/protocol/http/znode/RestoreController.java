@@ -22,11 +22,11 @@ import io.quorate.protocol.http.handler.WiderAccessDecision;
 import io.quorate.protocol.http.handler.WiderAccessGuard;
 import io.quorate.protocol.http.handler.WiderAccessGuard.Transfer;
 import io.quorate.protocol.http.handler.WiderAccessGuard.Transferred;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.Clock;
 import io.quorate.server.WriteResult;
 import io.quorate.server.access.GainReport;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.tree.ZPath;
@@ -173,17 +173,17 @@ class RestoreController implements RestoreApi {
           atText);
     }
     long at = resolveZxid(atText, state, path);
-    ReadView targetView =
-        ReadViews.at(at, state, pinnedStates, path, ReadViews.Extent.SUBTREE, caller);
+    CallerView targetView =
+        ReadViews.at(at, caller.view(state), pinnedStates, path, ReadViews.Extent.SUBTREE);
     RestoreScope selected =
         json.hasNonNull("changedIn")
-            ? changesOf(restore.changedIn(), at, state, path, caller)
+            ? changesOf(restore.changedIn(), at, caller.view(state), path)
             : RestoreScope.SUBTREE;
     boolean keepsAcls = !Boolean.FALSE.equals(restore.keepAcls());
     RestoreScope scope = keepsAcls ? new RestoreScope.KeepingAcls(selected) : selected;
     var mode = restore.inBatches() ? RestorePlan.Mode.IN_BATCHES : RestorePlan.Mode.ATOMIC;
     Supplier<RestorePlan> planner =
-        () -> RestorePlan.of(targetView, state, path, scope, mode, caller, clock.wallMs());
+        () -> RestorePlan.of(targetView, path, scope, mode, caller, clock.wallMs());
     RestorePlan unconditional = RequestWork.compute(state.history().weightBytes(), planner::get);
     String etag = PreviewGuard.etagOf(unconditional.operations(), state);
     preview.require(etag, restore.inBatches() ? SubtreeTransaction.BATCH_NOT_APPLIED : NOT_APPLIED);
@@ -298,16 +298,15 @@ class RestoreController implements RestoreApi {
     return plan.skipped().isEmpty() ? null : plan.skipped();
   }
 
-  private RestoreScope changesOf(
-      String changedIn, long at, State state, ZPath root, HttpCaller caller) {
+  private RestoreScope changesOf(String changedIn, long at, CallerView latest, ZPath root) {
     long zxid = RequestTarget.zxid("changedIn", changedIn);
     if (zxid <= at) {
       throw Problem.badArguments("\"changedIn\" must be a zxid after " + Json.hex(at));
     }
     var extent = ReadViews.Extent.SUBTREE;
-    ReadView after = ReadViews.at(zxid, state, pinnedStates, root, extent, caller);
-    ReadView before = ReadViews.at(zxid - 1, state, pinnedStates, root, extent, caller);
-    return new RestoreScope.ChangedIn(before.tree(), after.tree());
+    CallerView after = ReadViews.at(zxid, latest, pinnedStates, root, extent);
+    CallerView before = ReadViews.at(zxid - 1, latest, pinnedStates, root, extent);
+    return new RestoreScope.ChangedIn(before.unfilteredTree(), after.unfilteredTree());
   }
 
   /** Resolves {@code at} to a zxid: either the zxid itself, or the latest zxid at that time. */

@@ -5,9 +5,9 @@ import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestWork;
 import io.quorate.protocol.http.znode.RestoreApi.RestoreChange;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.access.AccessChange;
 import io.quorate.server.access.AccessChange.Origin;
-import io.quorate.server.history.ReadView;
 import io.quorate.state.Command;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.Outcome;
@@ -72,35 +72,30 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
    * @param root root of the subtree; its missing ancestors are recreated too, without their other
    *     descendants
    * @param target the state to restore
-   * @param current the current state
    */
   static RestorePlan of(
-      ReadView target,
-      State current,
-      ZPath root,
-      RestoreScope scope,
-      Mode mode,
-      HttpCaller caller,
-      long nowMs) {
+      CallerView target, ZPath root, RestoreScope scope, Mode mode, HttpCaller caller, long nowMs) {
     if (root.isWithin(SYSTEM_PATH)) {
       throw Problem.badArguments(
           SYSTEM_PATH + " cannot be restored: its content is derived from the rest of the state");
     }
-    var planner = new SubtreePlanner(current, caller);
+    State current = target.state();
+    CallerView latest = caller.view(current);
+    var planner = new SubtreePlanner(latest);
     Set<ZPath> missingAncestors = missingAncestors(target, current, root, scope);
     var recipes = new LiveRecipes(target, root);
     var skipped = new TreeSet<ZPath>();
     current
         .tree()
         .diff(
-            target.tree(),
+            target.unfilteredTree(),
             (path, past, after) -> {
               if (past != null
                   && after != null
                   && (path.isWithin(root) || root.isWithin(path))
                   && past.czxid() != after.czxid()
                   && DeferredAcls.isProvisional(past.acl(), after.acl(), caller.identities())
-                  && current.isAllowed(Acl.READ, caller.identities(), path, after)) {
+                  && latest.mayRead(path, after)) {
                 planner.finishAcl(path, past.acl());
               }
               boolean isMissingAncestor = missingAncestors.contains(path);
@@ -119,17 +114,13 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
                   planner.keep(path);
                 }
               } else if (before != null || after != null) {
-                boolean isReadable =
-                    (before == null || target.canRead(caller.identities(), path, before))
-                        && (after == null
-                            || current.isAllowed(Acl.READ, caller.identities(), path, after));
-                if (!isReadable) {
+                if (!latest.mayReadBoth(target, path, before, after)) {
                   // Omit the znode's path: its name may be as confidential as its data.
                   throw Problems.noAuth(
                       "not allowed to read all changed znodes below " + root, caller);
                 }
                 ZnodeDifference difference =
-                    differenceOf(path, before, after, scope, current, caller, nowMs);
+                    differenceOf(path, before, after, scope, latest, nowMs);
                 if (!difference.isEmpty()) {
                   planner.add(difference);
                   checkChangeCount(planner.differenceCount(), mode);
@@ -145,8 +136,7 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
       throw Problem.tooLarge("the restore exceeds 4 MB of ACLs; " + USE_BATCHES, MAX_ACL_CHARS);
     }
     checkChangeCount(plan.writeCount(), mode);
-    return new RestorePlan(
-        plan.operations(), plan.changes(), readablePaths(skipped, current, caller));
+    return new RestorePlan(plan.operations(), plan.changes(), readablePaths(skipped, latest));
   }
 
   private static ZnodeDifference differenceOf(
@@ -154,8 +144,7 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
       @Nullable Znode before,
       @Nullable Znode after,
       RestoreScope scope,
-      State current,
-      HttpCaller caller,
+      CallerView latest,
       long nowMs) {
     if (before == null) {
       Znode added = Objects.requireNonNull(after);
@@ -167,8 +156,7 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
       Znode copy = before.withLifetime(ItemQueue.lifetimeOfCopy(path, before, nowMs));
       return ZnodeDifference.toCreate(path, copy, Command.Parents.REQUIRED);
     }
-    return ZnodeDifference.toRestore(
-        path, before, after, scope.attributesOf(path), current, caller);
+    return ZnodeDifference.toRestore(path, before, after, scope.attributesOf(path), latest);
   }
 
   /** Returns a plan that fails if one of its znodes changes after {@code current}. */
@@ -176,9 +164,9 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
     return new RestorePlan(PreviewGuard.ifUnchanged(operations, current), changes, skipped);
   }
 
-  private static List<String> readablePaths(Set<ZPath> paths, State current, HttpCaller caller) {
+  private static List<String> readablePaths(Set<ZPath> paths, CallerView latest) {
     return paths.stream()
-        .filter(path -> current.isAllowedAt(Acl.READ, caller.identities(), path))
+        .filter(path -> latest.mayAt(Acl.READ, path))
         .limit(MAX_CHANGES)
         .map(ZPath::toString)
         .toList();
@@ -190,19 +178,19 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
 
   /** Returns the deleted ancestors of the znodes that the restore creates. */
   private static Set<ZPath> missingAncestors(
-      ReadView target, State current, ZPath root, RestoreScope scope) {
+      CallerView target, State current, ZPath root, RestoreScope scope) {
     var ancestors = new HashSet<ZPath>();
     if (scope.isSelective()) {
       current
           .tree()
           .diff(
-              target.tree(),
+              target.unfilteredTree(),
               (path, past, after) -> {
                 if (after == null && path.isWithin(root) && !scope.attributesOf(path).isEmpty()) {
                   SubtreePlanner.addAncestors(path, ancestors);
                 }
               });
-    } else if (target.tree().find(root) != null) {
+    } else if (target.unfilteredTree().find(root) != null) {
       SubtreePlanner.addAncestors(root, ancestors);
     }
     ancestors.removeIf(path -> current.tree().find(path) != null);
@@ -222,13 +210,13 @@ record RestorePlan(List<Command.Op> operations, List<RestoreChange> changes, Lis
   }
 
   /** Describes this plan, which restores the subtree at {@code root} to {@code target}. */
-  AccessChange.OfZnodes accessChange(ReadView target, ZPath root) {
-    State current = target.currentState();
+  AccessChange.OfZnodes accessChange(CallerView target, ZPath root) {
+    State current = target.state();
     var position = EventPosition.after(target.zxid());
     var origins = new HashMap<ZPath, Origin>();
     for (RestoreChange change : changes) {
       ZPath path = ZPath.of(change.path());
-      if (target.tree().find(path) instanceof Znode old
+      if (target.unfilteredTree().find(path) instanceof Znode old
           && (change.change().equals("create")
               || (change.change().equals("set") && old.dataLength() > 0))) {
         Readers readers = Readers.ofRetained(current, current.history(), path, old, position);

@@ -50,8 +50,7 @@ class SecretsController implements SecretsApi {
         paths
             .valueStream()
             .map(JsonNode::stringValue)
-            .filter(path -> !state.policies().hides(caller.identities(), ZPath.of(path)))
-            .filter(path -> state.rules().isSecret(ZPath.of(path)))
+            .filter(path -> caller.view(state).isSecret(ZPath.of(path)))
             .toList();
     return Response.of(200).zxid(state.zxid()).json(new Matches(secret));
   }

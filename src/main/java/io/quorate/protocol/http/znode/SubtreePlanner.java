@@ -1,10 +1,9 @@
 package io.quorate.protocol.http.znode;
 
-import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.znode.RestoreApi.RestoreChange;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.Command;
 import io.quorate.state.Precondition;
-import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
@@ -37,8 +36,7 @@ final class SubtreePlanner {
   record Plan(
       List<Command.Op> operations, List<RestoreChange> changes, int writeCount, long aclChars) {}
 
-  private final State state;
-  private final HttpCaller caller;
+  private final CallerView view;
   private final List<ZnodeDifference> differences = new ArrayList<>();
   private final Set<ZPath> ancestorsOfKept = new HashSet<>();
   private final Set<ZPath> laterFolders = new HashSet<>();
@@ -48,9 +46,8 @@ final class SubtreePlanner {
   private final List<Command.Op> operations = new ArrayList<>();
   private final List<RestoreChange> changes = new ArrayList<>();
 
-  SubtreePlanner(State state, HttpCaller caller) {
-    this.state = state;
-    this.caller = caller;
+  SubtreePlanner(CallerView view) {
+    this.view = view;
   }
 
   /** Adds a difference, after those of its ancestors. */
@@ -114,7 +111,7 @@ final class SubtreePlanner {
     int writeCount = operations.size() + pendingAcls.size();
     operations.addAll(sequences.operations());
     var deferred =
-        new ArrayList<>(DeferredAcls.rewrite(operations, laterFolders, caller.identities()));
+        new ArrayList<>(DeferredAcls.rewrite(operations, laterFolders, view.identities()));
     // A folder whose provisional ACL is written again no longer counts as unfinished.
     pendingAcls.forEach(
         (path, acl) -> {
@@ -217,8 +214,7 @@ final class SubtreePlanner {
       addChange("acl", new Command.SetAcl(path, desired.acl(), Precondition.NONE));
       pendingAcls.remove(path);
       // Without admin, the caller can at most confirm an ACL that a queue or lock imposes anyway.
-      if ((changesValue || changesLifetime)
-          && state.isAllowed(Acl.ADMIN, caller.identities(), path, current)) {
+      if ((changesValue || changesLifetime) && view.may(Acl.ADMIN, path, current)) {
         interimAcls.record(path, current.acl(), desired.acl());
       }
     }
@@ -237,7 +233,7 @@ final class SubtreePlanner {
               && !desired.lifetime().equals(Lifetime.CONTAINER);
       sequences.recordCreated(path, keepsCounter ? current : desired);
     } else if (desired.childCreations() > current.childCreations()
-        && state.isAllowed(Acl.CREATE, caller.identities(), path, current)) {
+        && view.may(Acl.CREATE, path, current)) {
       sequences.recordExisting(path, desired.childCreations());
     }
   }

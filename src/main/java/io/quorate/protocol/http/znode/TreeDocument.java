@@ -1,13 +1,10 @@
 package io.quorate.protocol.http.znode;
 
-import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.StreamedDocument;
 import io.quorate.protocol.http.znode.ZnodeSchemas.Child;
-import io.quorate.security.auth.SecretMask;
-import io.quorate.server.discovery.ListedChildren;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.ArrayDeque;
@@ -21,8 +18,8 @@ import tools.jackson.databind.util.NameTransformer;
 
 /**
  * Streams a subtree as nested JSON objects. A znode that the caller may not read appears with the
- * code {@code NOAUTH} and without data or children. Even {@code super} gets the {@link
- * ListedChildren} of an ordinary client, so that an export has no internal state.
+ * code {@code NOAUTH} and without data or children. Even {@code super} gets the children of an
+ * ordinary client, so that an export has no internal state.
  *
  * <p>A page is the same document without the znodes that precede its first one, except for the
  * ancestors of that. It ends after {@link ZnodeViews#MAX_TREE_ZNODES}.
@@ -32,8 +29,6 @@ final class TreeDocument extends StreamedDocument {
   private final int depth;
   private final @Nullable ZPath from;
   private final Set<String> include;
-  private final HttpCaller caller;
-  private final SecretMask mask;
 
   /** Stack of the znodes whose children are being written, deepest first. */
   private final ArrayDeque<Frame> stack = new ArrayDeque<>();
@@ -64,21 +59,17 @@ final class TreeDocument extends StreamedDocument {
    */
   TreeDocument(
       PinnedStates states,
-      ReadView view,
+      CallerView view,
       ZPath root,
       int depth,
       @Nullable ZPath from,
-      Set<String> include,
-      HttpCaller caller,
-      SecretMask mask) {
+      Set<String> include) {
     super(states, view);
     this.root = root;
     this.depth = depth;
     this.from = from;
     this.lastPath = root;
     this.include = parts(include);
-    this.caller = caller;
-    this.mask = mask;
   }
 
   /** Returns the parts of each znode that the document shows. */
@@ -87,24 +78,24 @@ final class TreeDocument extends StreamedDocument {
   }
 
   @Override
-  protected boolean writeNext(JsonGenerator json, List<ReadView> views) {
-    ReadView view = views.get(0);
+  protected boolean writeNext(JsonGenerator json, List<CallerView> views) {
+    CallerView view = views.get(0);
     if (znodeCount == 0) {
       json.writeStartObject();
       json.writeStringProperty("path", root.toString());
       json.writeStringProperty("zxid", Json.hex(view.zxid()));
-      writeNode(json, view, root, ReadViews.require(view, root), depth);
+      writeNode(json, view, root, view.find(root), depth);
       return !stack.isEmpty();
     }
     Frame parent = stack.element();
-    var children = new ListedChildren(view.tree(), parent.path, parent.lastChild, List.of());
+    CallerView.Children children = view.childrenToTransfer(parent.path, parent.lastChild);
     boolean isFull = from != null && znodeCount >= ZnodeViews.MAX_TREE_ZNODES;
     ZPath resumed = parent.lastChild == null ? childTowardsFrom(parent.path) : null;
     if (resumed != null) {
       parent.lastChild = resumed.name();
-      if (view.tree().find(resumed) instanceof Znode node && !children.hides(resumed.name())) {
+      if (!view.isAbsent(resumed) && !children.omits(resumed.name())) {
         json.writeStartObject();
-        writeNode(json, view, resumed, node, parent.depth - 1);
+        writeNode(json, view, resumed, view.find(resumed), parent.depth - 1);
       }
     } else if (!isFull && children.next()) {
       parent.lastChild = children.name();
@@ -132,7 +123,7 @@ final class TreeDocument extends StreamedDocument {
   }
 
   private void writeNode(
-      JsonGenerator json, ReadView view, ZPath path, Znode node, int remainingDepth) {
+      JsonGenerator json, CallerView view, ZPath path, @Nullable Znode node, int remainingDepth) {
     znodeCount++;
     lastPath = path;
     var context = (SerializationContext) json.objectWriteContext();
@@ -140,7 +131,7 @@ final class TreeDocument extends StreamedDocument {
       fieldWriter =
           context.findValueSerializer(Child.class).unwrappingSerializer(NameTransformer.NOP);
     }
-    Child child = ZnodeViews.describe(view, path, node, include, caller, mask, 1);
+    Child child = ZnodeViews.describe(view, path, node, include, 1);
     fieldWriter.serialize(child, json, context);
     if (remainingDepth > 0 && child.code() == null) {
       json.writeArrayPropertyStart("children");

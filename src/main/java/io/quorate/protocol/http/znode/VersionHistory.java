@@ -17,7 +17,6 @@ import io.quorate.state.history.PurgedValues;
 import io.quorate.state.kept.KeptVersion;
 import io.quorate.state.kept.KeptVersions;
 import io.quorate.state.kept.Timeline;
-import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.time.Instant;
@@ -47,7 +46,7 @@ final class VersionHistory {
       while (entries.nextOffset()) {
         HistoryEntry entry = entries.value();
         for (Change change : entry.changes()) {
-          String kind = change.path().equals(path) ? changeKind(change) : null;
+          String kind = change.path().equals(path) ? change.action() : null;
           if (kind != null && mayRead(state, entry.zxid(), change, caller)) {
             changes.addFirst(document(entry, change.after(), kind, caller, false));
             if (changes.size() > limit) {
@@ -74,8 +73,7 @@ final class VersionHistory {
       Znode node = subject.isCurrent() ? state.find(path) : subject.value();
       if (version.zxid() <= state.history().retainedAfter()
           && node != null
-          && state.isAllowedInHistory(
-              Acl.READ, caller.identities(), path, node, EventPosition.after(subject.zxid()))) {
+          && caller.view(state).mayRead(path, node, EventPosition.after(subject.zxid()))) {
         changes.addLast(
             document(
                 new HistoryEntry(version.zxid(), version.timeMs(), version.changedBy(), List.of()),
@@ -103,26 +101,7 @@ final class VersionHistory {
 
   private static boolean mayRead(State state, long zxid, Change change, HttpCaller caller) {
     Znode node = Objects.requireNonNull(change.after() == null ? change.before() : change.after());
-    return state.isAllowedInHistory(
-        Acl.READ, caller.identities(), change.path(), node, new EventPosition(zxid, 0));
-  }
-
-  /**
-   * Returns the kind of a change, or null if no client made it (for example, a quota usage update).
-   */
-  private static @Nullable String changeKind(Change change) {
-    Znode before = change.before();
-    Znode after = change.after();
-    if (before == null) {
-      return "created";
-    }
-    if (after == null) {
-      return "deleted";
-    }
-    if (before.version() != after.version()) {
-      return "changed";
-    }
-    return before.aversion() != after.aversion() ? "acl" : null;
+    return caller.view(state).mayRead(change.path(), node, new EventPosition(zxid, 0));
   }
 
   private static PastChange document(

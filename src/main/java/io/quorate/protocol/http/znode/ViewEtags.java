@@ -2,16 +2,16 @@ package io.quorate.protocol.http.znode;
 
 import io.quorate.protocol.http.exchange.ConditionalHeaders;
 import io.quorate.protocol.http.exchange.EtagHash;
-import io.quorate.protocol.http.exchange.HttpCaller;
+import io.quorate.security.auth.CallerView;
 import io.quorate.security.auth.SecretMask;
-import io.quorate.server.history.ReadView;
 import io.quorate.state.Precondition.Etags;
+import io.quorate.state.RecipeZnodes;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import io.quorate.state.tree.ZnodeTree;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the ETag of one view of a znode without building its body. The hash covers what the
@@ -23,9 +23,8 @@ final class ViewEtags {
   private static final ZPath QUOTAS = ZPath.of("/zookeeper/quota");
 
   private final EtagHash hash = new EtagHash();
-  private final ReadView view;
-  private final HttpCaller caller;
-  private final SecretMask mask;
+  private final CallerView view;
+
   private final boolean hasData;
   private final boolean hasStat;
   private final boolean hasAcl;
@@ -34,11 +33,9 @@ final class ViewEtags {
   /**
    * @param include the parts of each znode that the view shows: data, stat and acl
    */
-  ViewEtags(ReadView view, HttpCaller caller, SecretMask mask, Set<String> include) {
-    this.view = view;
-    this.caller = caller;
+  ViewEtags(CallerView view, Set<String> include) {
     // A revealing mask audits each secret, but computing an ETag shows none.
-    this.mask = mask == SecretMask.ALL ? mask : SecretMask.NONE;
+    this.view = view.mask() == SecretMask.ALL ? view : view.masking(SecretMask.NONE);
     this.hasData = include.contains("data");
     this.hasStat = include.contains("stat");
     this.hasAcl = include.contains("acl");
@@ -66,10 +63,11 @@ final class ViewEtags {
 
   /** Returns whether the ACL is that of a queue or lock, which changes without a new aversion. */
   private boolean addInheritedAcl(ZPath path, Znode node) {
-    if (view.effectiveAcl(path, node).equals(node.acl())) {
+    if (RecipeZnodes.effectiveAcl(view.unfilteredTree(), path, node, view.state().level())
+        .equals(node.acl())) {
       return false;
     }
-    for (Acl.Entry entry : ZnodeViews.visibleAcl(view, path, node, caller).entries()) {
+    for (Acl.Entry entry : view.acl(path, node).entries()) {
       hash.add(entry.perms()).add(entry.scheme()).add(entry.id());
     }
     return true;
@@ -91,29 +89,29 @@ final class ViewEtags {
     return "t" + hash;
   }
 
-  private void addTree(ZPath path, Znode node, int depth) {
-    if (add(path, node) && depth > 0 && node.numChildren() > 0) {
-      ZnodeTree.ChildCursor children = view.tree().children(path);
+  private void addTree(ZPath path, @Nullable Znode node, int depth) {
+    add(path, node);
+    if (node != null && depth > 0 && node.numChildren() > 0) {
+      CallerView.Children children = view.childrenToTransfer(path, null);
       while (znodeCount <= ZnodeViews.MAX_TREE_ZNODES && children.next()) {
         addTree(path.child(children.name()), children.node(), depth - 1);
       }
     }
   }
 
-  /** Returns whether the caller may read the znode. */
-  private boolean add(ZPath path, Znode node) {
+  /** Adds a znode, which is null if the caller may not read it. */
+  private void add(ZPath path, @Nullable Znode node) {
     znodeCount++;
-    boolean isReadable = view.canRead(caller.identities(), path, node);
-    hash.add(path.name()).add(isReadable);
-    if (!isReadable) {
-      return false;
+    hash.add(path.name()).add(node != null);
+    if (node == null) {
+      return;
     }
     if (hasStat) {
       hash.add(node.czxid()).add(node.mzxid()).add(node.pzxid());
       hash.add(node.cversion()).add(node.aversion()).add(node.dataLength());
     }
     if (hasData) {
-      boolean isMasked = mask.hides(view.currentState(), path, node);
+      boolean isMasked = view.isMasked(path, node);
       hash.add(isMasked).add(node.contentType().orElse(""));
       hash.add(node.mzxid()).add(node.version()); // which stand for the data
       if (!isMasked && path.isWithin(QUOTAS)) {
@@ -123,9 +121,8 @@ final class ViewEtags {
     if (hasAcl) {
       addInheritedAcl(path, node);
       hash.add(node.czxid()).add(node.aversion()).add(node.childCreations());
-      hash.add(view.isPermitted(Acl.ADMIN, caller.identities(), path, node));
+      hash.add(view.may(Acl.ADMIN, path, node));
       hash.add(node.isReapable() ? node.lifetime().toString() : "");
     }
-    return true;
   }
 }

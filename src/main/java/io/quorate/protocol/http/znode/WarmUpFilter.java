@@ -8,9 +8,9 @@ import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.exchange.ResponseWriter;
 import io.quorate.protocol.http.exchange.Route;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.Coordinator;
 import io.quorate.server.WriteResult;
-import io.quorate.server.history.ReadView;
 import io.quorate.state.ApplyResult;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
@@ -25,6 +25,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
@@ -77,7 +78,7 @@ public final class WarmUpFilter extends HttpFilter {
     Znode node =
         Znode.create(VALUE, null, Acl.OPEN, Lifetime.PERSISTENT, state.zxid(), state.timeMs());
     if (request.getMethod().equals("GET")) {
-      return ZnodeViews.data(ReadView.of(state), node);
+      return ZnodeViews.data(CallerView.of(state, List.of()), node);
     }
     ConditionalHeaders.writePrecondition(request, target);
     ContentTypes.typeToStore(request);

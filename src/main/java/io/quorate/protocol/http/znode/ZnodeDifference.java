@@ -1,6 +1,6 @@
 package io.quorate.protocol.http.znode;
 
-import io.quorate.protocol.http.exchange.HttpCaller;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.Command;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.RecipeZnodes;
@@ -47,12 +47,7 @@ record ZnodeDifference(
 
   /** Compares the {@code selected} attributes for a restore, which also replaces recipes' state. */
   static ZnodeDifference toRestore(
-      ZPath path,
-      Znode desired,
-      Znode current,
-      Set<ZnodeAttribute> selected,
-      State state,
-      HttpCaller caller) {
+      ZPath path, Znode desired, Znode current, Set<ZnodeAttribute> selected, CallerView view) {
     Set<ZnodeAttribute> attributes = ZnodeAttribute.differing(desired, current);
     if (RecipeZnodes.isRecipeContainer(current)) {
       if (Content.of(desired) == Content.VALUE) {
@@ -63,18 +58,18 @@ record ZnodeDifference(
     }
     attributes.retainAll(selected);
     if (attributes.contains(ZnodeAttribute.LIFETIME)
-        && !mayRestoreLifetime(path, desired, current, state, caller)) {
+        && !mayRestoreLifetime(path, desired, current, view)) {
       attributes.remove(ZnodeAttribute.LIFETIME);
     }
     boolean clearsData =
         attributes.contains(ZnodeAttribute.VALUE)
-            && replacesRecipeState(path, desired, current, state);
+            && replacesRecipeState(path, desired, current, view.state());
     return new ZnodeDifference(
         path, desired, current, attributes, Command.Parents.REQUIRED, clearsData);
   }
 
   private static boolean mayRestoreLifetime(
-      ZPath path, Znode desired, Znode current, State state, HttpCaller caller) {
+      ZPath path, Znode desired, Znode current, CallerView view) {
     if (ItemQueue.isItem(path)) {
       return false; // its TTL is a lease, which belongs to the consumer
     }
@@ -83,24 +78,19 @@ record ZnodeDifference(
         desired.lifetime().equals(Lifetime.CONTAINER)
             && Content.of(desired) != Content.VALUE
             && current.lifetime().equals(Lifetime.PERSISTENT);
-    return !staysAsFolder || mayTakeOver(path, state, caller);
+    return !staysAsFolder || mayTakeOver(path, view);
   }
 
-  private static boolean mayTakeOver(ZPath path, State state, HttpCaller caller) {
-    return state.isAllowedAt(Acl.DELETE, caller.identities(), path.parent())
-        && state.isAllowedAt(Acl.CREATE, caller.identities(), path.parent());
+  private static boolean mayTakeOver(ZPath path, CallerView view) {
+    return view.mayAt(Acl.DELETE, path.parent()) && view.mayAt(Acl.CREATE, path.parent());
   }
 
   private static boolean replacesRecipeState(
       ZPath path, Znode desired, Znode current, State state) {
     boolean restoresOtherContent =
         desired.dataLength() > 0 && Content.of(desired) != Content.of(current);
-    return restoresOtherContent
-        && switch (Content.of(current)) {
-          case EMPTY, VALUE -> false;
-          case QUEUE_SETTINGS -> RecipeZnodes.hasQueueSettings(state.tree(), path, current);
-          case LAST_GRANT, BARRIER_ROUND -> true;
-        };
+    Content stored = RecipeZnodes.contentOf(state.tree(), path, current);
+    return restoresOtherContent && stored != Content.EMPTY && stored != Content.VALUE;
   }
 
   boolean has(ZnodeAttribute attribute) {

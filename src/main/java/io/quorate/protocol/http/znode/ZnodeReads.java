@@ -14,15 +14,13 @@ import io.quorate.protocol.http.exchange.RequestWork;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.StateReader;
 import io.quorate.protocol.http.znode.ZnodeSchemas.PastChange;
+import io.quorate.security.auth.CallerView;
 import io.quorate.security.auth.SecretMask;
 import io.quorate.server.Coordinator;
-import io.quorate.server.history.PathPermissions;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.server.monitoring.ActivityTracker;
 import io.quorate.state.Precondition.Etags;
 import io.quorate.state.State;
-import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import java.util.Arrays;
@@ -161,11 +159,12 @@ final class ZnodeReads {
       if (view.equals("history")) {
         return historyEtag(history(state));
       }
-      Znode node = state.find(path);
-      return node == null ? ConditionalHeaders.ABSENT_ETAG : etag(ReadView.of(state), node);
+      CallerView latest = caller.view(state);
+      Znode node = latest.findForAcl(path);
+      return node == null ? ConditionalHeaders.ABSENT_ETAG : etag(latest, node);
     }
 
-    private String etag(ReadView readView, Znode node) {
+    private String etag(CallerView readView, Znode node) {
       return switch (view) {
         case "acl" -> etags(readView, SecretMask.NONE, Set.of()).acl(path, node);
         case "stat" -> etags(readView, SecretMask.NONE, Set.of("stat")).znode(path, node);
@@ -175,7 +174,8 @@ final class ZnodeReads {
         case "tree" -> {
           ViewEtags etags =
               etags(readView, masks.forListing(target, caller), TreeDocument.parts(include));
-          long znodes = depth() == 0 ? 1 : readView.tree().countBelow(path, MAX_COUNTED_ZNODES);
+          long znodes =
+              depth() == 0 ? 1 : readView.unfilteredTree().countBelow(path, MAX_COUNTED_ZNODES);
           yield RequestWork.compute(
               znodes * HASHED_BYTES_PER_ZNODE, () -> etags.tree(path, node, depth()));
         }
@@ -190,14 +190,14 @@ final class ZnodeReads {
       };
     }
 
-    private String pageEtag(ReadView readView, Znode node, ZnodeViews.Page page) {
+    private String pageEtag(CallerView readView, Znode node, ZnodeViews.Page page) {
       return include.isEmpty()
           ? Etags.listing(node)
           : etags(readView, masks.forListing(target, caller), include).page(path, node, page);
     }
 
-    private ViewEtags etags(ReadView readView, SecretMask mask, Set<String> parts) {
-      return new ViewEtags(readView, caller, mask, parts);
+    private ViewEtags etags(CallerView readView, SecretMask mask, Set<String> parts) {
+      return new ViewEtags(readView.masking(mask), parts);
     }
 
     private Collection<PastChange> history(State state) {
@@ -216,14 +216,12 @@ final class ZnodeReads {
      * reveal when the znode changes.
      */
     boolean isDenied(State state) {
-      Znode node = state.find(path);
-      if (node == null) {
-        return view.equals("history")
-            ? !new PathPermissions(state, caller.identities()).mayRead(path)
-            : state.policies().hides(caller.identities(), path);
-      }
-      return !state.isAllowed(Acl.READ, caller.identities(), path, node)
-          && !(view.equals("acl") && state.isAllowed(Acl.ADMIN, caller.identities(), path, node));
+      CallerView latest = caller.view(state);
+      return switch (view) {
+        case "history" -> !latest.mayReadHistory(path);
+        case "acl" -> latest.isDenied(path) && latest.findForAcl(path) == null;
+        default -> latest.isDenied(path);
+      };
     }
 
     void recordActivity() {
@@ -236,7 +234,7 @@ final class ZnodeReads {
 
     /** Like {@link #respond}, but returns 304 for a znode that still does not exist. */
     Response respondAfterWait(State state) {
-      return state.find(path) == null && !view.equals("history") && !hasChanged(state)
+      return caller.view(state).isAbsent(path) && !view.equals("history") && !hasChanged(state)
           ? Response.of(304).etag(ConditionalHeaders.ABSENT_ETAG).zxid(state.zxid())
           : respond(state);
     }
@@ -250,7 +248,7 @@ final class ZnodeReads {
       if (view.equals("history")) {
         Collection<PastChange> changes = history(state);
         if (changes.isEmpty()) {
-          ReadViews.requireAnyReadable(ReadView.of(state), caller, path, ReadViews.Extent.ZNODE);
+          ReadViews.requireAnyReadable(caller.view(state), caller, path, ReadViews.Extent.ZNODE);
         }
         return conditional(
             Response.of(200).zxid(state.zxid()).etag(historyEtag(changes)).json(changes), NO_MTIME);
@@ -259,35 +257,31 @@ final class ZnodeReads {
           view.equals("tree") || view.equals("children")
               ? ReadViews.Extent.SUBTREE
               : ReadViews.Extent.ZNODE;
-      ReadView readView =
+      CallerView readView =
           at.isPresent()
-              ? ReadViews.at(at.get(), state, pinnedStates, path, extent, caller)
-              : ReadView.of(state);
-      Znode node = ReadViews.require(readView, path);
-      boolean isAdmin =
-          view.equals("acl") && readView.isPermitted(Acl.ADMIN, caller.identities(), path, node);
-      if (!isAdmin) {
-        ReadViews.requireRead(readView, caller, path, node);
-      }
+              ? ReadViews.at(at.get(), caller.view(state), pinnedStates, path, extent)
+              : caller.view(state);
+      Znode node =
+          view.equals("acl") && readView.findForAcl(path) instanceof Znode permitted
+              ? permitted
+              : ReadViews.require(readView, caller, path);
       if (view.equals("children")) {
         return conditional(firstPage(readView, node), NO_MTIME);
       }
       Response response =
           switch (view) {
             case "stat" -> ZnodeViews.stat(readView, node);
-            case "acl" -> ZnodeViews.acl(readView, path, node, caller);
+            case "acl" -> ZnodeViews.acl(readView, path, node);
             case "node" ->
-                ZnodeViews.node(readView, path, node, masks.forPlainRead(target, caller));
+                ZnodeViews.node(readView.masking(masks.forPlainRead(target, caller)), path, node);
             case "tree" ->
                 ZnodeViews.tree(
                     pinnedStates,
-                    readView,
+                    readView.masking(listingMask(readView, depth())),
                     path,
                     depth(),
                     from,
-                    include,
-                    caller,
-                    listingMask(readView, depth()));
+                    include);
             case "text" -> ZnodeViews.text(readView, path, requireUnmasked(readView, node));
             default -> ZnodeViews.data(readView, requireUnmasked(readView, node));
           };
@@ -299,8 +293,8 @@ final class ZnodeReads {
     }
 
     /** Returns {@code node} for a response whose body is the value, which cannot be masked. */
-    private Znode requireUnmasked(ReadView readView, Znode node) {
-      if (masks.forPlainRead(target, caller).hides(readView.currentState(), path, node)) {
+    private Znode requireUnmasked(CallerView readView, Znode node) {
+      if (readView.masking(masks.forPlainRead(target, caller)).isMasked(path, node)) {
         throw Problem.badArguments(
                 path + " is secret, and a raw value cannot be masked; use view=node")
             .with("secret", true);
@@ -313,11 +307,11 @@ final class ZnodeReads {
      * ACLs in order to copy them, and one that does not know of masking would copy secrets as empty
      * values. Such a request must therefore choose explicitly.
      */
-    private SecretMask listingMask(ReadView readView, int depth) {
+    private SecretMask listingMask(CallerView readView, int depth) {
       boolean isCopy = include.contains("acl") && (view.equals("tree") || include.contains("data"));
       if (isCopy
           && target.parameter(SecretMasks.PARAMETER) == null
-          && ZnodeViews.hasSecrets(readView, path, depth, caller)) {
+          && ZnodeViews.hasSecrets(readView, path, depth)) {
         throw Problem.badArguments(
                 "%s contains secrets, which a copy would lose; add reveal=true to include them or reveal=false to mask them"
                     .formatted(path))
@@ -363,7 +357,7 @@ final class ZnodeReads {
       return unchanged;
     }
 
-    private Response firstPage(ReadView readView, Znode node) {
+    private Response firstPage(CallerView readView, Znode node) {
       ZnodeViews.Page page =
           page(readView, node, target.parameter("after"), listingMask(readView, 1));
       String token = nextToken(readView, page, () -> listings.open(readView, path));
@@ -371,43 +365,42 @@ final class ZnodeReads {
     }
 
     private ZnodeViews.Page page(
-        ReadView readView, Znode node, @Nullable String after, SecretMask mask) {
-      return ZnodeViews.page(readView, path, node, after, limit(), include, caller, mask);
+        CallerView readView, Znode node, @Nullable String after, SecretMask mask) {
+      return ZnodeViews.page(readView.masking(mask), path, node, after, limit(), include);
     }
 
     private Response subsequentPage(State state, PageToken token) {
       if (target.parameter("after") != null) {
         throw Problem.badArguments("\"page\" and \"after\" are mutually exclusive");
       }
-      Optional<ReadView> pinned = listings.resume(token.listingId(), path);
-      ReadView readView = pinned.orElseGet(() -> viewFromHistory(state, token));
-      Znode node = ReadViews.require(readView, path);
-      ReadViews.requireRead(readView, caller, path, node);
-      String after = token.lastName(readView.tree(), path);
+      Optional<CallerView> pinned = listings.resume(token.listingId(), path, caller);
+      CallerView readView = pinned.orElseGet(() -> viewFromHistory(state, token));
+      Znode node = ReadViews.require(readView, caller, path);
+      String after = token.lastName(readView, path);
       ZnodeViews.Page page = page(readView, node, after, listingMask(readView, 1));
       Supplier<String> listingId =
           () -> pinned.isPresent() ? token.listingId() : listings.open(readView, path);
       return pageResponse(readView, page, nextToken(readView, page, listingId));
     }
 
-    private ReadView viewFromHistory(State state, PageToken token) {
+    private CallerView viewFromHistory(State state, PageToken token) {
       boolean isRetained =
           token.zxid() >= state.history().retainedAfter() && token.zxid() <= state.zxid();
       if (!isRetained || !token.scope().equals(tokenScope())) {
         throw PageToken.gone();
       }
       return ReadViews.at(
-          token.zxid(), state, pinnedStates, path, ReadViews.Extent.SUBTREE, caller);
+          token.zxid(), caller.view(state), pinnedStates, path, ReadViews.Extent.SUBTREE);
     }
 
     /** Returns null after the last page, without calling {@code listingId}. */
     private @Nullable String nextToken(
-        ReadView readView, ZnodeViews.Page page, Supplier<String> listingId) {
+        CallerView readView, ZnodeViews.Page page, Supplier<String> listingId) {
       String lastName = page.lastName();
       if (lastName == null) {
         return null;
       }
-      String after = PageToken.abbreviate(lastName, readView.tree(), path);
+      String after = PageToken.abbreviate(lastName, readView, path);
       return new PageToken(listingId.get(), readView.zxid(), tokenScope(), after).format();
     }
 
@@ -415,7 +408,8 @@ final class ZnodeReads {
       return PageToken.scopeOf(clusterId.get(), path);
     }
 
-    private Response pageResponse(ReadView readView, ZnodeViews.Page page, @Nullable String token) {
+    private Response pageResponse(
+        CallerView readView, ZnodeViews.Page page, @Nullable String token) {
       Response response = Response.of(200).zxid(readView.zxid());
       if (token != null) {
         response.uriHeader("Link", "<" + nextPageUrl(token) + ">; rel=\"next\"");

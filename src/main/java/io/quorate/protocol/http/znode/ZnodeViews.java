@@ -1,17 +1,14 @@
 package io.quorate.protocol.http.znode;
 
-import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.exchange.TextOrBase64;
 import io.quorate.protocol.http.znode.ZnodeSchemas.Child;
 import io.quorate.protocol.http.znode.ZnodeSchemas.StatDocument;
-import io.quorate.security.auth.AclView;
+import io.quorate.security.auth.CallerView;
 import io.quorate.security.auth.SecretMask;
-import io.quorate.server.discovery.ListedChildren;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.state.Precondition.Etags;
 import io.quorate.state.RecipeRole;
 import io.quorate.state.RecipeZnodes;
@@ -20,7 +17,6 @@ import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
-import io.quorate.state.tree.ZnodeTree;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -56,7 +52,7 @@ final class ZnodeViews {
   /**
    * Returns the raw data, with headers that stop a browser from sniffing its type or executing it.
    */
-  static Response data(ReadView view, Znode node) {
+  static Response data(CallerView view, Znode node) {
     return withDataHeaders(Response.of(200), node)
         .zxid(view.zxid())
         .header("X-Content-Type-Options", "nosniff")
@@ -65,7 +61,7 @@ final class ZnodeViews {
   }
 
   /** Returns the data as plain text, regardless of its stored Content-Type. */
-  static Response text(ReadView view, ZPath path, Znode node) {
+  static Response text(CallerView view, ZPath path, Znode node) {
     Bytes data = node.data().orElse(Bytes.EMPTY);
     if (Json.text(data).isEmpty()) {
       throw new Problem(
@@ -78,13 +74,13 @@ final class ZnodeViews {
     return data(view, node).bytes(data, "text/plain;charset=UTF-8");
   }
 
-  static Response node(ReadView view, ZPath path, Znode node, SecretMask mask) {
+  static Response node(CallerView view, ZPath path, Znode node) {
     return Response.of(200)
         .zxid(view.zxid())
         .json(
             node.dataLength(),
             () -> {
-              boolean isMasked = mask.hides(view.currentState(), path, node);
+              boolean isMasked = view.isMasked(path, node);
               var data = TextOrBase64.of(isMasked ? null : node.data().orElse(null));
               return new ZnodeSchemas.Node(
                   path.toString(),
@@ -98,7 +94,7 @@ final class ZnodeViews {
             });
   }
 
-  static Response stat(ReadView view, Znode node) {
+  static Response stat(CallerView view, Znode node) {
     return Response.of(200)
         .zxid(view.zxid())
         .json(StatDocument.of(node.stat(), mode(node), ttlMs(node)));
@@ -117,9 +113,8 @@ final class ZnodeViews {
     return node.lifetime() instanceof Lifetime.Ttl ttl ? ttl.ttlMs() : null;
   }
 
-  static Response acl(ReadView view, ZPath path, Znode node, HttpCaller caller) {
-    Acl acl = visibleAcl(view, path, node, caller);
-    var document = new ZnodeSchemas.AclDocument(Json.acl(acl), node.aversion());
+  static Response acl(CallerView view, ZPath path, Znode node) {
+    var document = new ZnodeSchemas.AclDocument(Json.acl(view.acl(path, node)), node.aversion());
     return Response.of(200).zxid(view.zxid()).json(document);
   }
 
@@ -142,7 +137,8 @@ final class ZnodeViews {
       Function<@Nullable String, Record> document,
       @Nullable String lastName) {}
 
-  record Entry(String name, Znode node) {}
+  /** A child, whose node is null if the caller may not read it, or only names are listed. */
+  record Entry(String name, @Nullable Znode node) {}
 
   /**
    * Reads one page of children.
@@ -150,15 +146,13 @@ final class ZnodeViews {
    * @param after the page starts after this name; null for the first page
    */
   static Page page(
-      ReadView view,
+      CallerView view,
       ZPath path,
       Znode node,
       @Nullable String after,
       int limit,
-      Set<String> include,
-      HttpCaller caller,
-      SecretMask mask) {
-    var children = new ListedChildren(view.tree(), path, after, caller.identities());
+      Set<String> include) {
+    CallerView.Children children = view.children(path, after);
     int total = children.total(node);
     var entries = new ArrayList<Entry>();
     String last = null;
@@ -166,13 +160,14 @@ final class ZnodeViews {
     boolean hasMore = children.next();
     while (hasMore && entries.size() < limit && bytes < MAX_PAGE_BYTES) {
       last = children.name();
-      bytes += last.length() + (include.contains("data") ? children.node().dataLength() : 0);
-      // Children may share one large ACL in memory, but the document repeats it for each of them.
-      bytes +=
-          include.contains("acl")
-              ? aclBytes(view.effectiveAcl(path.child(last), children.node()))
-              : 0;
-      entries.add(new Entry(last, children.node()));
+      Znode child = include.isEmpty() ? null : children.node();
+      bytes += last.length();
+      if (child != null) {
+        bytes += include.contains("data") ? child.dataLength() : 0;
+        // Children may share one large ACL in memory, but the document repeats it for each of them.
+        bytes += include.contains("acl") ? aclBytes(view.acl(path.child(last), child)) : 0;
+      }
+      entries.add(new Entry(last, child));
       hasMore = children.next();
     }
     return new Page(
@@ -187,14 +182,7 @@ final class ZnodeViews {
           var details = new ArrayList<Child>();
           for (Entry entry : entries) {
             details.add(
-                describe(
-                    view,
-                    path.child(entry.name),
-                    entry.node,
-                    include,
-                    caller,
-                    mask,
-                    Integer.MIN_VALUE));
+                describe(view, path.child(entry.name), entry.node, include, Integer.MIN_VALUE));
           }
           return new ZnodeSchemas.ChildDetails(path.toString(), zxid, total, details, next);
         },
@@ -207,20 +195,14 @@ final class ZnodeViews {
 
   /** Describes a znode without its children. Omits a sequence counter below {@code minSequence}. */
   static Child describe(
-      ReadView view,
-      ZPath path,
-      Znode node,
-      Set<String> include,
-      HttpCaller caller,
-      SecretMask mask,
-      int minSequence) {
-    if (!view.canRead(caller.identities(), path, node)) {
+      CallerView view, ZPath path, @Nullable Znode node, Set<String> include, int minSequence) {
+    if (node == null) {
       return Child.denied(path.name());
     }
     boolean hasData = include.contains("data");
     boolean hasStat = include.contains("stat");
     boolean hasAcl = include.contains("acl");
-    boolean isMasked = hasData && mask.hides(view.currentState(), path, node);
+    boolean isMasked = hasData && view.isMasked(path, node);
     var data = TextOrBase64.of(hasData && !isMasked ? node.data().orElse(null) : null);
     // A listing with ACLs is the source of a transfer, which must keep a recipe's marker.
     Optional<String> contentType = hasAcl ? node.contentType() : RecipeZnodes.valueType(node);
@@ -234,8 +216,8 @@ final class ZnodeViews {
         hasData && !hasStat ? node.version() : null,
         hasData && !hasStat ? ViewEtags.data(path, node) : null,
         hasStat ? StatDocument.of(node.stat()) : null,
-        hasAcl ? Json.acl(visibleAcl(view, path, node, caller)) : null,
-        hasAcl ? !view.canRead(List.of(), path, node) : null,
+        hasAcl ? Json.acl(view.acl(path, node)) : null,
+        hasAcl ? !view.as(List.of()).mayRead(path, node) : null,
         hasAcl && node.childCreations() >= minSequence ? node.childCreations() : null,
         hasAcl && node.lifetime() instanceof Lifetime.Container ? "container" : null,
         hasAcl && node.lifetime() instanceof Lifetime.Ttl ttl ? ttl.ttlMs() + "ms" : null,
@@ -243,37 +225,29 @@ final class ZnodeViews {
         /* children= */ null);
   }
 
-  /** Returns the effective ACL, masked unless {@code caller} has the admin permission. */
-  static Acl visibleAcl(ReadView view, ZPath path, Znode node, HttpCaller caller) {
-    boolean isAdmin = view.isPermitted(Acl.ADMIN, caller.identities(), path, node);
-    Acl acl = view.effectiveAcl(path, node);
-    return isAdmin ? acl : AclView.masked(acl);
-  }
-
   /**
    * Whether a masked listing of {@code depth} levels below {@code root} would leave a value out.
    */
-  static boolean hasSecrets(ReadView view, ZPath root, int depth, HttpCaller caller) {
-    if (!view.currentState().rules().hasSecrets()) {
+  static boolean hasSecrets(CallerView view, ZPath root, int depth) {
+    CallerView masked = view.masking(SecretMask.ALL);
+    if (!view.state().rules().hasSecrets() || !(view.find(root) instanceof Znode top)) {
       return false;
     }
-    boolean[] found = {false};
-    ZnodeTree.Visitor search =
-        (path, node) -> {
-          found[0] =
-              path.depth() - root.depth() <= depth
-                  && SecretMask.ALL.hides(view.currentState(), path, node)
-                  && view.canRead(caller.identities(), path, node);
-          return !found[0];
-        };
-    if (search.visit(root, ReadViews.require(view, root))) {
-      if (depth == 1) {
-        view.tree().forEachChild(root, null, search);
-      } else if (depth > 1) {
-        view.tree().forEachBelow(root, null, search);
+    if (masked.isMasked(root, top)) {
+      return true;
+    }
+    if (depth > 1) {
+      return view.anyBelow(
+          root,
+          (path, node) -> path.depth() - root.depth() <= depth && masked.isMasked(path, node));
+    }
+    for (var children = view.children(root, null); depth == 1 && children.next(); ) {
+      if (children.node() instanceof Znode node
+          && masked.isMasked(root.child(children.name()), node)) {
+        return true;
       }
     }
-    return found[0];
+    return false;
   }
 
   /**
@@ -286,17 +260,15 @@ final class ZnodeViews {
    */
   static Response tree(
       PinnedStates pinnedStates,
-      ReadView view,
+      CallerView view,
       ZPath root,
       int depth,
       @Nullable ZPath from,
-      Set<String> include,
-      HttpCaller caller,
-      SecretMask mask) {
+      Set<String> include) {
     if (from != null && !from.isWithin(root)) {
       throw Problem.badArguments("\"from\" must be " + root + " or a path below it");
     }
-    if (from == null && countZnodes(view.tree(), root, depth) > MAX_TREE_ZNODES) {
+    if (from == null && countZnodes(view, root, depth) > MAX_TREE_ZNODES) {
       throw Problem.tooLarge(
               "the subtree has more than "
                   + MAX_TREE_ZNODES
@@ -304,51 +276,32 @@ final class ZnodeViews {
               MAX_TREE_ZNODES)
           .with("path", root.toString());
     }
-    if (levels(view.tree(), root, depth) > MAX_TREE_LEVELS) {
+    int maxDepth = root.depth() + MAX_TREE_LEVELS;
+    if (depth > MAX_TREE_LEVELS && view.anyBelow(root, (path, node) -> path.depth() > maxDepth)) {
       throw Problem.tooLarge(
               "the subtree has more than " + MAX_TREE_LEVELS + " levels; use a smaller depth",
               MAX_TREE_LEVELS)
           .with("path", root.toString());
     }
     return Response.of(200).zxid(view.zxid()).stream(
-        "application/json",
-        new TreeDocument(pinnedStates, view, root, depth, from, include, caller, mask));
+        "application/json", new TreeDocument(pinnedStates, view, root, depth, from, include));
   }
 
-  /** Returns the number of levels below {@code root} that the request covers. */
-  private static int levels(ZnodeTree tree, ZPath root, int depth) {
-    if (depth <= MAX_TREE_LEVELS) {
-      return depth;
-    }
-    var deepest =
-        new Object() {
-          long slashes;
-        };
-    tree.forEachBelow(
-        root,
-        (path, node) -> deepest.slashes = Math.max(deepest.slashes, slashes(path.toString())));
-    return (int) (deepest.slashes - (root.isRoot() ? 0 : slashes(root.toString())));
-  }
-
-  private static long slashes(String path) {
-    return path.chars().filter(c -> c == '/').count();
-  }
-
-  private static int countZnodes(ZnodeTree tree, ZPath root, int depth) {
+  private static int countZnodes(CallerView view, ZPath root, int depth) {
     if (depth == Integer.MAX_VALUE) {
-      return 1 + tree.countBelow(root, MAX_TREE_ZNODES);
+      return 1 + view.unfilteredTree().countBelow(root, MAX_TREE_ZNODES);
     }
     int count = 1;
     List<ZPath> level = List.of(root);
     for (int d = 0; d < depth && !level.isEmpty(); d++) {
       var nextLevel = new ArrayList<ZPath>();
       for (ZPath path : level) {
-        ZnodeTree.ChildCursor children = tree.children(path);
+        CallerView.Children children = view.childrenToTransfer(path, null);
         while (children.next()) {
           if (++count > MAX_TREE_ZNODES) {
             return count;
           }
-          if (children.node().numChildren() > 0) {
+          if (children.node() instanceof Znode child && child.numChildren() > 0) {
             nextLevel.add(path.child(children.name()));
           }
         }

@@ -22,7 +22,6 @@ import io.quorate.protocol.http.handler.WiderAccessGuard;
 import io.quorate.protocol.http.znode.ZnodeSchemas.StatDocument;
 import io.quorate.protocol.http.znode.ZnodeSchemas.Written;
 import io.quorate.server.WriteResult;
-import io.quorate.server.history.ReadView;
 import io.quorate.state.Command;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
@@ -115,11 +114,12 @@ final class ZnodeWrites {
     ZPath path = target.znode();
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.state(request, target);
-    Znode node = state.find(path);
-    if (node == null || IdempotencyKeys.isRetry(request, target, body, caller, state)) {
+    if (IdempotencyKeys.isRetry(request, target, body, caller, state)) {
       return precondition;
     }
-    ReadViews.requireRead(ReadView.of(state), caller, path, node);
+    if (!(ReadViews.findOrDeny(caller.view(state), caller, path) instanceof Znode node)) {
+      return precondition;
+    }
     ConditionalHeaders.requireUnmodified(request, node.mtime());
     return precondition.equals(Precondition.NONE)
         ? new Precondition.OneOf(List.of(Precondition.Etags.data(node)))
@@ -141,8 +141,8 @@ final class ZnodeWrites {
             requested,
             () ->
                 stateReader
-                    .stateIfGrantsVisible(httpAuthenticator.authenticate(request), path)
-                    .map(state -> state.find(path))
+                    .viewIfGrantsVisible(httpAuthenticator.authenticate(request), path)
+                    .map(view -> view.findForAcl(path))
                     .map(Znode::acl));
     lockoutGuard.requireNoLockout(request, target, path, acl);
     var setAcl = new Command.SetAcl(path, acl, precondition, target.flag("recursive"));

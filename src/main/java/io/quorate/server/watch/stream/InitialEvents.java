@@ -1,13 +1,13 @@
 package io.quorate.server.watch.stream;
 
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.server.watch.HistoryCursor;
 import io.quorate.server.watch.WatchTable.Scope;
+import io.quorate.state.RecipeZnodes;
 import io.quorate.state.history.EventPosition;
 import io.quorate.state.history.TreeEvent;
 import io.quorate.state.tree.Acl;
-import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import io.quorate.state.tree.ZnodeTree;
@@ -34,7 +34,7 @@ final class InitialEvents implements AutoCloseable {
   private final PinnedStates.Pin pin;
   private final ZPath rootPath;
   private final Scope scope;
-  private final List<Identity> identities;
+
   private final long zxid;
   private final int skip;
 
@@ -51,17 +51,11 @@ final class InitialEvents implements AutoCloseable {
   /**
    * @param skip the number of snapshot znodes that the client has already received
    */
-  InitialEvents(
-      PinnedStates.Pin pin,
-      ZPath rootPath,
-      Scope scope,
-      List<Identity> identities,
-      long zxid,
-      int skip) {
+  InitialEvents(PinnedStates.Pin pin, ZPath rootPath, Scope scope, long zxid, int skip) {
     this.pin = pin;
     this.rootPath = rootPath;
     this.scope = scope;
-    this.identities = identities;
+
     this.zxid = zxid;
     this.skip = skip;
   }
@@ -116,7 +110,8 @@ final class InitialEvents implements AutoCloseable {
     return new EventPosition(zxid, POSITION_OFFSET + Math.max(ordinal, skip - 1));
   }
 
-  private Chunk next(ReadView view, AccessMonitor access) {
+  private Chunk next(CallerView view, AccessMonitor access) {
+    ZnodeTree tree = view.unfilteredTree();
     var events = new ArrayList<TreeEvent>();
     var progress =
         new Object() {
@@ -133,13 +128,14 @@ final class InitialEvents implements AutoCloseable {
           progress.nodes++;
           lastVisited = path;
           int ordinal = visitedCount++;
-          if (ordinal >= skip && view.canRead(identities, path, node)) {
-            events.add(event(path, node, view.effectiveAcl(path, node), ordinal));
+          if (ordinal >= skip && view.mayRead(path, node)) {
+            Acl acl = RecipeZnodes.effectiveAcl(tree, path, node, view.state().level());
+            events.add(event(path, node, acl, ordinal));
             progress.bytes += HistoryCursor.weightBytes(events.getLast());
           }
           return true;
         };
-    Znode root = lastVisited == null ? view.tree().find(rootPath) : null;
+    Znode root = lastVisited == null ? tree.find(rootPath) : null;
     if (root != null) {
       visitor.visit(rootPath, root);
     }
@@ -147,8 +143,8 @@ final class InitialEvents implements AutoCloseable {
       ZPath after = lastVisited.equals(rootPath) ? null : lastVisited;
       switch (scope) {
         case NODE, NODE_WITH_ACLS -> {}
-        case CHILDREN, CHILDREN_WITH_ACLS -> view.tree().forEachChild(rootPath, after, visitor);
-        case SUBTREE, SUBTREE_WITH_ACLS -> view.tree().forEachBelow(rootPath, after, visitor);
+        case CHILDREN, CHILDREN_WITH_ACLS -> tree.forEachChild(rootPath, after, visitor);
+        case SUBTREE, SUBTREE_WITH_ACLS -> tree.forEachBelow(rootPath, after, visitor);
       }
     }
     return new Chunk(
@@ -156,7 +152,7 @@ final class InitialEvents implements AutoCloseable {
         position(visitedCount - 1),
         progress.bytes,
         progress.hasMore,
-        access.update(view.currentState()));
+        access.update(view.state()));
   }
 
   private TreeEvent event(ZPath path, Znode node, Acl acl, int ordinal) {

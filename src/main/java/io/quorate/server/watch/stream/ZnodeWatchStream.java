@@ -1,8 +1,8 @@
 package io.quorate.server.watch.stream;
 
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.env.Environment;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.server.overload.ClientMemory.Kind;
 import io.quorate.server.overload.ClientMemoryBudget;
 import io.quorate.server.overload.WorkAdmission;
@@ -210,7 +210,7 @@ public final class ZnodeWatchStream {
    *
    * @param skip the number of its znodes that the client has already received
    */
-  private record InitialSnapshot(ReadView view, int skip) {}
+  private record InitialSnapshot(CallerView view, int skip) {}
 
   private ZnodeWatchStream(
       Sources sources,
@@ -267,7 +267,8 @@ public final class ZnodeWatchStream {
     }
     InitialSnapshot remaining = null;
     if (withinSnapshot) {
-      Optional<ReadView> view = sources.pinnedStates.at(since.zxid(), dispatched);
+      Optional<CallerView> view =
+          sources.pinnedStates.at(since.zxid(), CallerView.of(dispatched, reader.identities));
       if (view.isEmpty()) {
         return Optional.empty();
       }
@@ -285,7 +286,8 @@ public final class ZnodeWatchStream {
    */
   public static ZnodeWatchStream openAt(
       State start, Sources sources, WatchSpec spec, Reader reader, Sink sink) {
-    InitialSnapshot initial = spec.snapshot ? new InitialSnapshot(ReadView.of(start), 0) : null;
+    InitialSnapshot initial =
+        spec.snapshot ? new InitialSnapshot(CallerView.of(start, reader.identities), 0) : null;
     return new ZnodeWatchStream(
         sources, spec, reader, sink, EventPosition.after(start.zxid()), initial, start);
   }
@@ -425,12 +427,7 @@ public final class ZnodeWatchStream {
     }
     initialEvents =
         new InitialEvents(
-            sources.pinnedStates.pin(initial.view),
-            path,
-            scope,
-            reader.identities,
-            initial.view.zxid(),
-            initial.skip);
+            sources.pinnedStates.pin(initial.view), path, scope, initial.view.zxid(), initial.skip);
     initial = null; // so that only the pin retains the old tree
     return Phase.SNAPSHOT;
   }

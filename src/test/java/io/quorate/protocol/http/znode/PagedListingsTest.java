@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.quorate.protocol.http.WebServer;
+import io.quorate.protocol.http.exchange.HttpCaller;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.state.Command;
 import io.quorate.state.Precondition;
 import io.quorate.state.tree.Acl;
@@ -15,6 +16,7 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.testing.ClientMemories;
 import io.quorate.testing.TestServer;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -64,12 +66,12 @@ class PagedListingsTest {
     states.sweep();
 
     assertThat(states.count()).isEqualTo(1);
-    assertThat(listings.resume(last, ZPath.ROOT)).isPresent();
-    assertThat(listings.resume(first, ZPath.ROOT)).isEmpty();
+    assertThat(listings.resume(last, ZPath.ROOT, new HttpCaller(List.of(), false))).isPresent();
+    assertThat(listings.resume(first, ZPath.ROOT, new HttpCaller(List.of(), false))).isEmpty();
   }
 
   private String openListing(PagedListings listings) {
-    return listings.open(ReadView.of(member.coordinator().state()), ZPath.ROOT);
+    return listings.open(CallerView.of(member.coordinator().state(), List.of()), ZPath.ROOT);
   }
 
   /** Overwrites 10 large znodes, so that pinning the previous state retains memory. */

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.DryRun;
 import io.quorate.server.access.AccessChange;
 import io.quorate.server.access.GainReport;
 import io.quorate.server.access.GainReport.Gain;
 import io.quorate.server.access.ReadGains;
-import io.quorate.server.history.ReadView;
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
 import io.quorate.state.FormatLevel;
@@ -174,13 +174,12 @@ class ReadGainsPropertyTest {
   }
 
   private void restore(ZPath root, long zxid) {
-    ReadView target = viewAt(state, zxid);
+    CallerView target = viewAt(state, zxid);
     RestoreScope scope =
         random.nextBoolean()
             ? RestoreScope.SUBTREE
             : new RestoreScope.KeepingAcls(RestoreScope.SUBTREE);
-    RestorePlan plan =
-        RestorePlan.of(target, state, root, scope, RestorePlan.Mode.ATOMIC, OPERATOR, 0);
+    RestorePlan plan = RestorePlan.of(target, root, scope, RestorePlan.Mode.ATOMIC, OPERATOR, 0);
     State before = state;
     check(
         new Command.Multi(plan.operations()),
@@ -190,7 +189,7 @@ class ReadGainsPropertyTest {
                     && node.mzxid() > before.zxid()
                     && (node.dataLength() > 0 || before.find(path) == null)
                 ? reads(target, client, path)
-                : reads(ReadView.of(before), client, path));
+                : reads(OPERATOR.view(before), client, path));
     if (scope instanceof RestoreScope.KeepingAcls) {
       before
           .tree()
@@ -204,7 +203,7 @@ class ReadGainsPropertyTest {
   }
 
   private static Original inPlace(State before) {
-    return (client, path) -> reads(ReadView.of(before), client, path);
+    return (client, path) -> reads(OPERATOR.view(before), client, path);
   }
 
   private void check(Command command, AccessChange change, Original original) {
@@ -254,7 +253,7 @@ class ReadGainsPropertyTest {
                       ? sourceOf(path, change.root(), copyTarget)
                       : path;
               if (node.dataLength() > 0
-                  && reads(ReadView.of(state), anonymous, path)
+                  && reads(OPERATOR.view(state), anonymous, path)
                   && !original.test(anonymous, path)
                   && !before.policies().isAllowed(Acl.READ, anonymous, source, Acl.OPEN)) {
                 published.add(path);
@@ -336,7 +335,7 @@ class ReadGainsPropertyTest {
         .tree()
         .forEach(
             (path, node) -> {
-              if (reads(ReadView.of(state), client, path) && !original.test(client, path)) {
+              if (reads(OPERATOR.view(state), client, path) && !original.test(client, path)) {
                 gained.add(Kind.ZNODE);
               }
             });
@@ -344,9 +343,9 @@ class ReadGainsPropertyTest {
       if (zxid > before.zxid()) {
         continue;
       }
-      ReadView then = viewAt(before, zxid);
-      ReadView now = viewAt(state, zxid);
-      now.tree()
+      CallerView then = viewAt(before, zxid);
+      CallerView now = viewAt(state, zxid);
+      now.unfilteredTree()
           .forEach(
               (path, old) -> {
                 if (isOldValue(path, old)
@@ -388,12 +387,12 @@ class ReadGainsPropertyTest {
     return version.dataLength() > 0 && !isCurrent;
   }
 
-  private ReadView viewAt(State current, long zxid) {
-    return new ReadView(Objects.requireNonNull(trees.get(zxid)), zxid, current);
+  private CallerView viewAt(State current, long zxid) {
+    return OPERATOR.view(current).at(Objects.requireNonNull(trees.get(zxid)), zxid);
   }
 
-  private static boolean reads(ReadView view, List<Identity> client, ZPath path) {
-    return view.tree().find(path) instanceof Znode node && view.canRead(client, path, node);
+  private static boolean reads(CallerView view, List<Identity> client, ZPath path) {
+    return view.as(client).find(path) != null;
   }
 
   private static boolean applies(Gain gain, List<Identity> client) {

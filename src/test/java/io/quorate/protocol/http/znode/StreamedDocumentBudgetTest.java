@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.protocol.http.exchange.StreamedDocument;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.server.overload.ClientMemory.Kind;
 import io.quorate.server.overload.ClientMemoryBudget;
 import io.quorate.state.ClusterSettings;
@@ -26,9 +26,9 @@ class StreamedDocumentBudgetTest {
   private final ClientMemoryBudget budget = ClientMemories.withShare(2 * CHUNK_BYTES);
 
   private StreamedDocument document() {
-    return new StreamedDocument(states, ReadView.of(state)) {
+    return new StreamedDocument(states, CallerView.of(state, List.of())) {
       @Override
-      protected boolean writeNext(JsonGenerator json, List<ReadView> from) {
+      protected boolean writeNext(JsonGenerator json, List<CallerView> from) {
         json.writeString("x".repeat(CHUNK_BYTES));
         return false;
       }

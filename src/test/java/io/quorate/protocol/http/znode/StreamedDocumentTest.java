@@ -3,11 +3,9 @@ package io.quorate.protocol.http.znode;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Json;
-import io.quorate.security.auth.SecretMask;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.history.PinnedStates;
-import io.quorate.server.history.ReadView;
 import io.quorate.server.overload.ClientMemory.Kind;
 import io.quorate.server.overload.ClientMemoryBudget;
 import io.quorate.state.Command;
@@ -108,13 +106,11 @@ class StreamedDocumentTest {
   private TreeDocument document(PinnedStates states) {
     return new TreeDocument(
         states,
-        ReadView.of(member.coordinator().state()),
+        CallerView.of(member.coordinator().state(), List.of()),
         ZPath.ROOT,
         Integer.MAX_VALUE,
         null,
-        Set.of(),
-        new HttpCaller(List.of(), false),
-        SecretMask.ALL);
+        Set.of());
   }
 
   private void rewrite() {

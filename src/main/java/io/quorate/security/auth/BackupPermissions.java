@@ -1,5 +1,12 @@
-package io.quorate.state;
+package io.quorate.security.auth;
 
+import io.quorate.state.EtcdMigration;
+import io.quorate.state.KeyPermissions;
+import io.quorate.state.Migration;
+import io.quorate.state.MirroredTree;
+import io.quorate.state.Policies;
+import io.quorate.state.State;
+import io.quorate.state.SystemZnodes;
 import io.quorate.state.history.ChangedBy;
 import io.quorate.state.history.EventPosition;
 import io.quorate.state.kept.KeptVersion;
@@ -167,7 +174,7 @@ public final class BackupPermissions {
 
   private boolean maySeeTarget(PurgeRecord purge) {
     return !(purge instanceof PurgeRecord.OfZnodes znodes)
-        || NamePermissions.maySee(state, identities, znodes.root());
+        || CallerView.of(state, identities).maySeeName(znodes.root());
   }
 
   /** Only a configured operator sees the password hash of a change's author. */
