@@ -2012,8 +2012,7 @@ paths:
       - znodes
       summary: Replace the ACL of a znode
       description: "Replaces the whole access control list, which needs the admin\
-        \ permission. Existing children keep theirs: to protect a subtree, use PUT\
-        \ /policies."
+        \ permission. To protect a subtree, prefer PUT /policies."
       operationId: setAcl
       parameters:
       - name: path
@@ -2022,6 +2021,14 @@ paths:
         schema:
           type: string
         example: /app
+      - name: recursive
+        in: query
+        description: "With true, each znode below loses what the new ACL does not\
+          \ grant, in one transaction. With false, only this znode changes. Without\
+          \ it, the request gets WIDERACCESS if an identity that loses read or write\
+          \ would keep it below."
+        schema:
+          type: boolean
       - name: version
         in: query
         description: "Expected version of the znode, as in ZooKeeper. -1 matches any\
@@ -2603,7 +2610,8 @@ paths:
         \ deleted. To resume without missing one, pass the id of the last event as\
         \ since. The stream stays open, so a client that buffers the whole response,\
         \ such as Swagger UI, must set duration. The same URL accepts WebSocket connections;\
-        \ see openapi/websocket.yaml for the frames."
+        \ see openapi/websocket.yaml for the frames. Without since, a caller that\
+        \ may read nothing at an existing path gets NOAUTH."
       operationId: watch
       parameters:
       - name: path

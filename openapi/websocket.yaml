@@ -42,7 +42,7 @@ channels:
     messages:
       # Client to server
       subscribe:
-        summary: "Starts a watch. Response: subscribed, followed by event and bookmark frames; or gone."
+        summary: "Starts a watch. Response: subscribed, followed by event and bookmark frames; or gone. Without since, the error NOAUTH if the path exists and the client may read nothing there."
         payload:
           type: object
           required: [op, id, path]

@@ -73,6 +73,7 @@ spec:
             - name: QUORATE_MEMBERS_SECRET
               valueFrom: {secretKeyRef: {name: quorate, key: members-secret}}
             - {name: QUORATE_ALLOWED_HOSTS, value: "quorate,*.svc.cluster.local"}
+            - {name: QUORATE_ZOOKEEPER_MAX_CONNECTIONS_PER_ADDRESS, value: "0"} # behind a sidecar, all clients have one address
           envFrom: # additional configuration, for example QUORATE_TLS_CERTIFICATES
             - configMapRef: {name: quorate, optional: true}
           ports:

@@ -91,7 +91,7 @@ describe('public methods', { skip: !MEMBERS && 'needs a member: ./check http://l
     await q.set(OPEN, '7');
     await q.create(`${ROOT}/restricted`, '', { acl: ANYONE });
     await q.create(DENIED, '7', { acl: STRANGER });
-    await q.setAcl(`${ROOT}/restricted`, [{ scheme: 'world', id: 'anyone', perms: ['admin'] }]);
+    await q.setAcl(`${ROOT}/restricted`, [{ scheme: 'world', id: 'anyone', perms: ['admin'] }], { recursive: false });
     await q.transaction({ if: [{ path: '/services', exists: false }], then: [{ create: '/services' }] });
     await q.create(`/services/${NAME}`, '', { acl: STRANGER });
   });

@@ -102,6 +102,16 @@ withMembers('an ephemeral is re-created once its path is free', async ({ q, othe
   await eventually(async () => (await other.find(created))?.text === 'mine');
 });
 
+withMembers('the ACL of a folder needs a choice', async ({ q, path }) => {
+  const readOnly = [{ scheme: 'world', id: 'anyone', perms: ['read', 'delete', 'admin'] }];
+  await q.set(`${path}/a/b`, 'x');
+  await assert.rejects(q.setAcl(`${path}/a`, readOnly), { code: 'WIDERACCESS' });
+  await q.setAcl(`${path}/a`, readOnly, { recursive: false });
+  await q.set(`${path}/a/b`, 'y');
+  await q.setAcl(`${path}/a`, readOnly, { recursive: true });
+  assert.deepEqual(await q.acl(`${path}/a/b`), readOnly);
+});
+
 withMembers('stat and ACL', async ({ q, path }) => {
   const readOnly = [{ scheme: 'world', id: 'anyone', perms: ['read', 'admin'] }];
   await q.set(`${path}/a`, 'blue');

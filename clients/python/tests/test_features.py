@@ -12,6 +12,27 @@ from members import WAIT_SECONDS, WithMembers, eventually
 
 
 class ZnodesTest(WithMembers):
+    def test_acl_of_a_folder_needs_a_choice(self) -> None:
+        self.client.set(self.path + "/a/b", "x")
+        read_only = [quorate.AclEntry("world", "anyone", ["read", "delete", "admin"])]
+        with self.assertRaisesRegex(quorate.QuorateError, "recursive"):
+            self.client.set_acl(self.path + "/a", read_only)
+        self.client.set_acl(self.path + "/a", read_only, recursive=False)
+        self.client.set(self.path + "/a/b", "y")
+        self.client.set_acl(self.path + "/a", read_only, recursive=True)
+        self.assertEqual(self.client.acl(self.path + "/a/b"), read_only)
+
+    def test_watch_with_a_snapshot_outlasts_a_denial(self) -> None:
+        path = self.path + "/a"
+        self.client.set(path, "x")
+        with self.client.watch(path, snapshot=True) as watch:
+            events = iter(watch)
+            self.assertEqual(next(events).data, b"x")
+            self.client.set_acl(path, [quorate.AclEntry("world", "anyone", ["admin"])])
+            self.assertEqual(next(events).kind, "deleted")
+            self.client.set_acl(path, [quorate.AclEntry("world", "anyone", ["read", "admin"])])
+            self.assertEqual(next(events).data, b"x")
+
     def test_stat_and_acl(self) -> None:
         self.client.create(self.path + "/a", "blue", ephemeral=True)
         read_only = [quorate.AclEntry("world", "anyone", ["read", "admin"])]

@@ -142,7 +142,7 @@ class PublicMethodsTest(WithMembers):
         restricted, denied = f"{self.path}/restricted", f"{self.path}/restricted/denied"
         self.client.create(restricted, acl=ANYONE)
         self.client.create(denied, "7", acl=STRANGER)
-        self.client.set_acl(restricted, [quorate.AclEntry("world", "anyone", ["admin"])])
+        self.client.set_acl(restricted, [quorate.AclEntry("world", "anyone", ["admin"])], recursive=False)
         self.addCleanup(self.client.set_acl, restricted, ANYONE)
         with self.client.transaction(check=False) as transaction:
             transaction.if_absent("/services")

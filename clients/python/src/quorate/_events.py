@@ -112,6 +112,7 @@ class EventStream:
         self.closed = Signal()
         self.position = since
         self.is_provisional = False  # whether the snapshot that is being loaded may be stale
+        self._abandoned_position = ""  # the position before the last reload
         self._members = members
         self._path = path
         self._depth = str(depth)
@@ -156,7 +157,18 @@ class EventStream:
         renewed: Optional[tuple[Response, int, Stream]] = None
         with contextlib.suppress(Interrupted):
             while True:
-                head, member, connection = renewed or await self._open(math.inf if self.opened.is_set else first.left)
+                try:
+                    head, member, connection = renewed or await self._open(
+                        math.inf if self.opened.is_set else first.left
+                    )
+                except QuorateError as e:
+                    if e.code != "NOAUTH" or observer or not self.opened.is_set or self.position:
+                        raise
+                    # A new snapshot is denied, but an open watch follows changing permissions.
+                    await self._end_snapshot(set(), self._abandoned_position)
+                    failures += 1
+                    await sleep(backoff(failures), self.closed, self._members.closed)
+                    continue
                 before, reason, renewed, has_failed = self.position, "the stream ended", None, True
                 try:
                     with contextlib.closing(connection):
@@ -200,7 +212,7 @@ class EventStream:
         return await self._open(timeout)
 
     def _reload(self) -> None:
-        self.position = ""
+        self._abandoned_position, self.position = self.position, ""
         self._observer.on_reload()
 
     def _continues(self, head: Response) -> bool:

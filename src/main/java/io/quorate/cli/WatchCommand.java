@@ -1,5 +1,7 @@
 package io.quorate.cli;
 
+import io.quorate.cli.client.CliClient;
+import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.Printer.OutputFormat;
@@ -52,6 +54,12 @@ final class WatchCommand extends CliCommand {
     Watch.Scope scope = scope();
     Watch.Begin begin = since == null ? Watch.Begin.NOW : Watch.Begin.after(since);
     String root = RemoteZnode.normalizePath(path);
+    if (since != null) { // a member authorizes only a watch without a position
+      client()
+          .send(
+              Request.of(
+                  "GET", CliClient.target("/watch", root, "depth", depth, "duration", "0s")));
+    }
     try (Quorate quorate = client().connection().connectLater();
         Watch watch = quorate.watch(root, scope, begin)) {
       if (!includesData) {

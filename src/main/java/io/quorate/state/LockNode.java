@@ -293,6 +293,13 @@ public record LockNode(
     return lockPath.child(name);
   }
 
+  /** Returns null unless an ephemeral lock node is at {@code path}. */
+  public static @Nullable LockNode findEphemeral(State state, ZPath path) {
+    return state.find(path) instanceof Znode node && node.isEphemeral()
+        ? of(path, node.czxid(), state.level())
+        : null;
+  }
+
   /** Returns null once this lock node is deleted, even if another znode has its path. */
   public @Nullable Znode znodeIn(State state) {
     return state.find(path()) instanceof Znode node && node.czxid() == fencingToken ? node : null;

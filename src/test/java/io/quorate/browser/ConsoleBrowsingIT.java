@@ -76,7 +76,8 @@ class ConsoleBrowsingIT extends ConsoleTestBase {
     put("/fenced/closed/inner", "x");
     String acl = "[{\"scheme\":\"world\",\"id\":\"anyone\",\"perms\":[\"admin\",\"delete\"]}]";
     HttpRequest.Builder setAcl =
-        post("/znodes/fenced/closed?view=acl", "").PUT(HttpRequest.BodyPublishers.ofString(acl));
+        post("/znodes/fenced/closed?view=acl&recursive=false", "")
+            .PUT(HttpRequest.BodyPublishers.ofString(acl));
     assertThat(send(setAcl).statusCode()).isEqualTo(200);
 
     open("#/fenced");

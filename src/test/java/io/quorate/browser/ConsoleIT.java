@@ -589,6 +589,25 @@ class ConsoleIT {
         .contains("\"perms\":[\"read\",\"write\",\"create\",\"admin\"]", "\"aversion\":1");
   }
 
+  @Test
+  @Tag("campaign")
+  void aclEditAsksWhetherToRestrictTheZnodesBelow() throws Exception {
+    put("/narrowed", "");
+    put("/narrowed/child", "x");
+    open("/narrowed");
+    browser.click("#access");
+    browser.click(".entry-perms input[value=write]");
+    browser.click("#access-set");
+
+    browser.await("document.querySelector('#recursive').checkVisibility()");
+    browser.run("document.querySelector('#recursive').value = 'true';");
+    browser.screenshot(Path.of("target/acl.png"));
+    browser.click("#access-set");
+
+    browser.await("document.querySelector('.acl .perm.off')?.textContent === 'write'");
+    assertThat(send(request("/narrowed/child", "?view=acl")).body()).doesNotContain("write");
+  }
+
   private static HttpRequest.Builder asWebUser(HttpRequest.Builder request) {
     return request.header(
         "Authorization",

@@ -153,7 +153,7 @@ class ConsoleOutageIT extends ConsoleActionTestBase {
     openServiceWithTwoInstances("revoked");
     String acl = "[{\"scheme\":\"world\",\"id\":\"anyone\",\"perms\":[\"admin\"]}]";
 
-    send(request("/services/revoked?view=acl").PUT(BodyPublishers.ofString(acl)));
+    send(request("/services/revoked?view=acl&recursive=false").PUT(BodyPublishers.ofString(acl)));
 
     try {
       browser.await("document.querySelector('#page " + PROBLEM + "')");
@@ -164,7 +164,7 @@ class ConsoleOutageIT extends ConsoleActionTestBase {
     } finally {
       open("#query");
       send(
-          request("/services/revoked?view=acl")
+          request("/services/revoked?view=acl&recursive=false")
               .PUT(BodyPublishers.ofString(acl.replace("admin", "all"))));
       for (String service : List.of("revoked", "later")) {
         send(request("/services/" + service + "?recursive=true").DELETE());

@@ -20,8 +20,8 @@ class ConsolePrivacyIT extends ConsoleTestBase {
   void signOutRemovesEventsSearchResultsAndTheDraft() throws Exception {
     String hidden = "/signed/" + MARKER;
     put(hidden, "1");
-    putAsOwner(hidden + "?view=acl", "[{\"scheme\":\"auth\",\"perms\":[\"all\"]}]");
-    putAsOwner("/signed?view=acl", "[{\"scheme\":\"auth\",\"perms\":[\"all\"]}]");
+    putAsOwner(hidden + "?view=acl&recursive=false", "[{\"scheme\":\"auth\",\"perms\":[\"all\"]}]");
+    putAsOwner("/signed?view=acl&recursive=false", "[{\"scheme\":\"auth\",\"perms\":[\"all\"]}]");
     open("#/signed");
     browser.await("document.querySelector('#node .absent h1')");
     browser.click("#credentials");

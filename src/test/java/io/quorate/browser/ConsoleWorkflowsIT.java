@@ -56,7 +56,7 @@ class ConsoleWorkflowsIT extends ConsoleTestBase {
     put("/crowd/lock-closed", "");
     lock("/crowd/lock-closed", "owner", token);
     HttpRequest.Builder restrictAcl =
-        request("/crowd/lock-closed?view=acl&allow-lockout=true")
+        request("/crowd/lock-closed?view=acl&recursive=false&allow-lockout=true")
             .PUT(
                 HttpRequest.BodyPublishers.ofString(
                     "[{\"scheme\":\"world\",\"id\":\"anyone\",\"perms\":[\"read\",\"create\"]}]"));

@@ -163,7 +163,7 @@ class BackupRestoreTest extends RecipeTestBase {
   void deletedAncestorReturnsWithItsAclButWithoutItsOtherChildren() throws IOException {
     set("/outer/app/value", "password");
     set("/outer/other", "x");
-    asOperator("acl /outer auth::all");
+    asOperator("acl --no-recursive /outer auth::all");
     backUp();
     asOperator("delete -r /outer");
 

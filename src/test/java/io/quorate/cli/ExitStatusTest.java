@@ -64,6 +64,7 @@ class ExitStatusTest extends RecipeTestBase {
       rejects | purge PATH --yes
       accepts | acl PATH
       rejects | acl PATH world:anyone:all
+      rejects | acl PATH world:anyone:all --recursive
       accepts | policy PATH --who group:a
       rejects | policy PATH world:anyone:all
       rejects | policy PATH --add group:b:r

@@ -124,7 +124,7 @@ class InBatchesTest extends RecipeTestBase {
   void missingPermissionInTheLastBatchPreventsAllDeletes() {
     createFolder("/guarded", 5_100);
     set("/guarded/a/kept", "1");
-    runOk("acl", "/guarded/a", "world:anyone:ra");
+    runOk("acl", "--no-recursive", "/guarded/a", "world:anyone:ra");
 
     assertThat(runLine("delete -r /guarded --in-batches").err()).contains("NOAUTH");
     assertThat(childCount("/guarded")).isEqualTo(5_101);

@@ -27,7 +27,7 @@ class PolicyReachTest {
   @Test
   void listHasGrantsAndWhatTakesThemAway() {
     operator().put("/znodes/shop/card/child?parents=true", "");
-    asOperator("acl /shop/card world:anyone:r");
+    asOperator("acl --no-recursive /shop/card world:anyone:r");
     asOperator("policy /shop x509:CN=a:rw");
     asOperator("policy /shop/vault group:b:all");
     asOperator("policy /shop/vault/other group:b:all");
@@ -89,7 +89,7 @@ class PolicyReachTest {
       asOperator(
           "%s %s %s:%s"
               .formatted(
-                  setsAcl ? "acl" : "policy",
+                  setsAcl ? "acl --no-recursive" : "policy",
                   path,
                   grantees.get(random.nextInt(grantees.size())),
                   List.of("r", "rw", "w", "all").get(random.nextInt(4))));

@@ -33,8 +33,8 @@ class RestoreInBatchesTest extends RecipeTestBase {
     set("/outer/app", "");
     createFolder("/outer/app/frozen", 15_100);
     send("POST", "/txn", "{'then':[{'sequence':'/outer/app/frozen','next':20000}]}");
-    runOk("acl", "/outer/app/frozen", "world:anyone:rda");
-    runOk("acl", "/outer", "world:anyone:rda");
+    runOk("acl", "--no-recursive", "/outer/app/frozen", "world:anyone:rda");
+    runOk("acl", "--no-recursive", "/outer", "world:anyone:rda");
     String exported = runOk("export", "/outer", "-");
     String at = set("/shop", "");
     deleteInBatches("/outer");

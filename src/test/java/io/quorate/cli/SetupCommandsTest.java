@@ -120,9 +120,9 @@ class SetupCommandsTest {
   @Test
   void missingPathWithoutGrantsKeepsItsFolderPrivate() throws IOException {
     apply("/private:");
-    run(OPERATOR, "acl /private " + CI + ":all");
     // Leaves an open container, which does not count as a folder.
     http.post("/locks/private/shared", "{\"ttl\":\"60s\"}");
+    run(OPERATOR, "acl --no-recursive /private " + CI + ":all");
     assertThat(acl("/private/shared")).isEqualTo(acl("/"));
 
     apply(

@@ -48,6 +48,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A deletion may also uncover the values of an earlier znode at its path, but to everyone
  *       only if everyone could read them once.
  *   <li>After a grant, they include no new value that only deleted znodes had, for everyone.
+ *   <li>A setup that removes a policy counts as a grant, but adds no current value and no secret.
  *   <li>No other response has further values, and no listing has a secret.
  *   <li>A standby returns only values that were readable on its source.
  * </ul>
@@ -212,7 +213,13 @@ final class ConfidentialityRun implements AutoCloseable {
           || (route.request().contains("$QUERY_ACL") ? isAdmitted : folderAdmits(caller, before));
     }
     List<Version> copies = versions.stream().filter(each -> each.token.equals(token)).toList();
-    if (ValueRoutes.GRANTS.contains(route)) {
+    // A setup's removal of a policy is a grant only of the old values that are not secret.
+    boolean isOldAndNoSecret =
+        !secrets.contains(token)
+            && !copies.isEmpty()
+            && copies.stream().noneMatch(each -> isCurrentIn(state, each));
+    if (ValueRoutes.GRANTS.contains(route)
+        || (route.request().contains("/setup?delete=true") && isOldAndNoSecret)) {
       return caller != Caller.ANONYMOUS
           || copies.isEmpty() // the value of a key
           || copies.stream().anyMatch(each -> existsIn(state, each) || isShortLived(each));
@@ -256,6 +263,10 @@ final class ConfidentialityRun implements AutoCloseable {
 
   private static boolean existsIn(State tree, Version version) {
     return tree.find(version.path) instanceof Znode node && node.czxid() == version.node.czxid();
+  }
+
+  private static boolean isCurrentIn(State tree, Version version) {
+    return tree.find(version.path) instanceof Znode node && node.hasSameValueAs(version.node);
   }
 
   private static boolean isShortLived(Version version) {

@@ -66,7 +66,7 @@ class HttpMemoryGrowthTest {
       words(
           """
           backup export exportSetup keyHistory keyStatus listServiceHealth listServiceTargets listServices
-          readHistory readService readServiceHealth readTree setRules watch
+          readHistory readService readServiceHealth readTree setAcl setRules watch
           """);
 
   /** Operations that reserve a fixed limit on their memory before they start. */

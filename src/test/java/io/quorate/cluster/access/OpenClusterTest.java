@@ -262,7 +262,8 @@ class OpenClusterTest {
     String acl = "[{'scheme':'digest','id':'team:" + TEAM_HASH + "','perms':['all']}]";
     List<String> targets =
         switch (restriction) {
-          case ACL -> subtrees(EXISTING).stream().map(path -> "/acl?path=" + path).toList();
+          case ACL ->
+              subtrees(EXISTING).stream().map(path -> "/acl?recursive=false&path=" + path).toList();
           case POLICY -> List.of("/policies?path=/alpha", "/policies?path=/services/alpha");
           case ROOT_POLICY -> List.of("/policies?path=/");
         };

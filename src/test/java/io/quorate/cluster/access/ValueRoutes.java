@@ -82,9 +82,10 @@ final class ValueRoutes {
           """
           setAcl | PUT /acl?path=$LIVE&allow-lockout=true $ACL
           setAcl | PUT /acl?path=$LIVE&allow-lockout=true $ACL
-          setAcl | PUT /acl?path=$ROOT&allow-lockout=true $ACL
-          setAcl | PUT /acl?path=$RECIPE&allow-lockout=true $ACL
-          setAcl | PUT /acl?path=/r/queue&allow-lockout=true $ACL
+          setAcl | PUT /acl?path=$ROOT&allow-lockout=true&recursive=false $ACL
+          setAcl | PUT /acl?path=$ROOT&allow-lockout=true&recursive=true $ACL
+          setAcl | PUT /acl?path=$RECIPE&allow-lockout=true&recursive=false $ACL
+          setAcl | PUT /acl?path=/r/queue&allow-lockout=true&recursive=false $ACL
           transact | POST /txn?allow-lockout=true {'then':[{'setAcl':'$LIVE','acl':$ACL}]}
           setPolicy | PUT /policies?path=$ROOT&allow-lockout=true {'grants':$GRANTS}
           setPolicy | PUT /policies?path=$RECIPE&allow-lockout=true {'grants':$GRANTS}

@@ -8,6 +8,7 @@ import io.quorate.config.TlsFiles;
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
+import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.security.tls.ReloadingCredentials;
 import io.quorate.server.Coordinator;
 import io.quorate.state.Command;
@@ -85,6 +86,31 @@ class MirrorHttpTest {
         .until(
             () ->
                 standby.http().get("/mirror").json().path("phase").asString().equals("following"));
+  }
+
+  @Test
+  void standbyCopiesTheAclsOfAPrivateFolderAndInheritsThemAfterItsPromotion() {
+    RawHttpClient team = json(source).as("team:pw");
+    String open = RequestTarget.encode("[{\"scheme\":\"world\",\"perms\":[\"all\"]}]");
+    team.put("/znodes/vault?acl=creator", "");
+    startMirror("/", "/");
+    awaitFollowing();
+
+    team.post("/counters/vault/inherited/counter", "{\"add\":1}");
+    team.put("/znodes/vault/published?acl=" + open, "public");
+    awaitText("/znodes/vault/published", "public");
+    assertThat(standby.http().get("/znodes/vault/inherited").status()).isEqualTo(401);
+
+    team.put(
+        "/znodes/vault?view=acl&recursive=true", TEAM_ACL.formatted(WebServer.digest("team:pw")));
+    await("the recursive change is mirrored")
+        .pollInterval(Waits.SLOW_POLL)
+        .until(() -> standby.http().get("/znodes/vault/published").status() == 401);
+
+    assertThat(operator(standby).post("/mirror/promote", "").status()).isLessThan(300);
+    assertThat(json(standby).as("team:pw").post("/locks/vault/job", "{\"ttl\":\"1m\"}").status())
+        .isEqualTo(201);
+    assertThat(json(standby).post("/locks/vault/job", "{\"ttl\":\"1m\"}").status()).isEqualTo(401);
   }
 
   @Test

@@ -79,9 +79,9 @@ class DeclaredRequestsTest extends WebServerTestBase {
       POST /znodes$PATH?name=n&ttl=1h 7 | {'create':'$PATH/n','data':'7','ttl':'1h'}
       POST /znodes$PATH?name=n&sequential=true 7 | {'create':'$PATH/n','data':'7','sequential':true}
       POST /znodes$PATH?name=n&mode=container&parents=true | {'create':'$PATH/n','mode':'container','parents':true}
-      PUT /acl?path=$PATH $ACL | {'setAcl':'$PATH','acl':$ACL}
-      PUT /acl?path=$PATH [] | {'setAcl':'$PATH','acl':[]}
-      PUT /acl?path=$PATH $READ_ONLY | {'setAcl':'$PATH','acl':$READ_ONLY}
+      PUT /acl?recursive=false&path=$PATH $ACL | {'setAcl':'$PATH','acl':$ACL}
+      PUT /acl?recursive=false&path=$PATH [] | {'setAcl':'$PATH','acl':[]}
+      PUT /acl?recursive=false&path=$PATH $READ_ONLY | {'setAcl':'$PATH','acl':$READ_ONLY}
       DELETE /znodes$PATH | {'delete':'$PATH'}
       DELETE /znodes$PATH?version=9 | {'delete':'$PATH','version':9}
       DELETE /znodes$PATH?recursive=true | {'delete':'$PATH','recursive':true}

@@ -174,8 +174,8 @@ class HttpFuzzTest {
     server.http().put("/znodes/fuzz", "");
     server.http().put("/znodes/safe", "untouched");
     String readable = "[{\"scheme\":\"world\",\"id\":\"anyone\",\"perms\":[\"read\"]}]";
-    server.http().put("/znodes/safe?view=acl", readable);
-    server.http().put("/znodes?view=acl", readable);
+    server.http().put("/znodes/safe?view=acl&recursive=false", readable);
+    server.http().put("/znodes?view=acl&recursive=false", readable);
   }
 
   @AfterAll

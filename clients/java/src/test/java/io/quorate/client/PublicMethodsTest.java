@@ -111,7 +111,7 @@ class PublicMethodsTest {
     lock = q.lock(ROOT + "/lock");
     q.create(ROOT + "/restricted", "", CreateMode.PERSISTENT, ANYONE);
     q.create(DENIED, "7", CreateMode.PERSISTENT, STRANGER);
-    q.setAcl(ROOT + "/restricted", List.of(Acl.anyone(Permission.ADMIN)));
+    q.setAcl(ROOT + "/restricted", List.of(Acl.anyone(Permission.ADMIN)), /* recursive= */ false);
     q.transaction().ifAbsent("/services").create("/services", "").commit();
     q.create("/services/" + NAME, "", CreateMode.PERSISTENT, STRANGER);
     q.set(OPEN, "7");

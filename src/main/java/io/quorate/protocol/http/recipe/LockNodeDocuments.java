@@ -314,10 +314,7 @@ final class LockNodeDocuments {
     var members = new ArrayList<LockNode>();
     var removed = new ArrayList<String>();
     for (ZPath child : changed) {
-      LockNode lockNode =
-          state.find(child) instanceof Znode node && node.isEphemeral()
-              ? LockNode.of(child, node.czxid(), state.level())
-              : null;
+      LockNode lockNode = LockNode.findEphemeral(state, child);
       if (lockNode != null && isGroupMember(lockNode)) {
         members.add(lockNode);
       } else {

@@ -28,7 +28,8 @@ interface WatchApi {
               + " resume without missing one, pass the id of the last event as since. The stream"
               + " stays open, so a client that buffers the whole response, such as Swagger UI,"
               + " must set duration. The same URL accepts WebSocket connections; see"
-              + " openapi/websocket.yaml for the frames.")
+              + " openapi/websocket.yaml for the frames. Without since, a caller that may read nothing"
+              + " at an existing path gets NOAUTH.")
   @Api.Param(
       name = "duration",
       description =

@@ -147,17 +147,20 @@ class SettingsHttpTest {
    * address.
    */
   @Test
-  void forwardedForHeaderIsIgnoredByDefault() {
+  void forwardedForHeaderSuppliesNoAddressOnKubernetes() {
     try (WebServer server =
         WebServer.start(ClusterSettings.DEFAULT, "--spring.main.cloud-platform=kubernetes")) {
+      RawHttpClient proxied = server.http().with("X-Forwarded-For", "192.0.2.7");
+      assertThat(proxied.get("/identity").text()).contains("127.0.0.1").doesNotContain("192.0.2.7");
+
       RawHttpClient.RawResponse changed =
           server
               .http()
               .with("Content-Type", "application/json")
-              .with("X-Forwarded-For", "192.0.2.7")
+              .with("X-Forwarded-For", "127.0.0.1")
               .send("PATCH", "/cluster/settings", "{}".getBytes(StandardCharsets.UTF_8));
 
-      assertThat(changed.status()).isEqualTo(200);
+      assertThat(changed.status()).isEqualTo(403);
     }
   }
 }

@@ -137,7 +137,7 @@ class AccessHttpTest {
 
   private static void setWorldAcl(String path, String permission) {
     put(
-        "/znodes" + path + "?view=acl",
+        "/znodes" + path + "?view=acl&recursive=false",
         "[{'scheme':'world','id':'anyone','perms':['" + permission + "']}]");
   }
 

@@ -86,7 +86,7 @@ class SetupHttpTest {
 
   private void restrict(String path, String group) {
     String acl = "[{\"scheme\":\"group\",\"id\":\"" + group + "\",\"perms\":[\"all\"]}]";
-    assertThat(operator.put("/acl?path=" + path, acl).status()).isLessThan(300);
+    assertThat(operator.put("/acl?recursive=false&path=" + path, acl).status()).isLessThan(300);
   }
 
   @Test

@@ -62,7 +62,7 @@ class CacheSignalsTest {
   private static String setReadable(String path, boolean isReadable) {
     String acl =
         "[{\"scheme\":\"world\",\"perms\":[\"%s\"]}]".formatted(isReadable ? "read" : "write");
-    return admin.put("/znodes" + path + "?view=acl", acl).header("Quorate-Zxid");
+    return admin.put("/znodes" + path + "?view=acl&recursive=false", acl).header("Quorate-Zxid");
   }
 
   @Test
@@ -199,9 +199,11 @@ class CacheSignalsTest {
   void aclRequestsAReloadOnlyIfItChangesReadAccess() {
     String since = put("/acl/a");
 
-    admin.put("/znodes/acl/a?view=acl", "[{\"scheme\":\"world\",\"perms\":[\"read\"]}]");
+    admin.put(
+        "/znodes/acl/a?view=acl&recursive=false", "[{\"scheme\":\"world\",\"perms\":[\"read\"]}]");
     assertThat(replay("/acl", since).text()).doesNotContain("reload", "/acl/a");
-    admin.put("/znodes/acl/a?view=acl", "[{\"scheme\":\"world\",\"perms\":[\"write\"]}]");
+    admin.put(
+        "/znodes/acl/a?view=acl&recursive=false", "[{\"scheme\":\"world\",\"perms\":[\"write\"]}]");
     assertThat(replay("/acl", since).text()).contains("\"reload\":true").doesNotContain("/acl/a");
   }
 

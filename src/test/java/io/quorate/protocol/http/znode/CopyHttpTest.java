@@ -54,8 +54,11 @@ class CopyHttpTest extends ZnodeTestBase {
     RawHttpClient admin = http().as("admin:secret");
     String acl = "[{\"scheme\":\"world\",\"id\":\"anyone\",\"perms\":[\"%s\"]}]";
     admin.put(target + "/a/b?parents=true", "frozen");
-    admin.put(target + "/a?view=acl", acl.formatted("read"));
-    String before = admin.put(target + "?view=acl", acl.formatted("read")).header("Quorate-Zxid");
+    admin.put(target + "/a?view=acl&recursive=false", acl.formatted("read"));
+    String before =
+        admin
+            .put(target + "?view=acl&recursive=false", acl.formatted("read"))
+            .header("Quorate-Zxid");
     admin.put(target + "?view=acl", acl.formatted("all"));
     admin.delete(target + "/a?recursive=true");
     String restore =

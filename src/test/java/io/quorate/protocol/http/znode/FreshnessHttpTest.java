@@ -71,7 +71,7 @@ class FreshnessHttpTest extends ZnodeTestBase {
     RawHttpClient ann = http().as("ann:secret");
     ann.put(target + "/public?parents=true", "");
     String acl = "[{\"scheme\":\"auth\",\"id\":\"\",\"perms\":[\"all\"]}]";
-    String from = ann.put(target + "?view=acl", acl).header("Quorate-Zxid");
+    String from = ann.put(target + "?view=acl&recursive=false", acl).header("Quorate-Zxid");
     ann.put(target, "two");
 
     RawResponse diff = http().get("/diff?path=" + path(target) + "&from=" + from);

@@ -86,7 +86,7 @@ class PlanHttpTest {
               "/a/n-0000000004=4 next=0 perms=[31]",
               "/a/n-0000000006=6 next=0 perms=[31]",
               "/b= next=1 perms=[1]",
-              "/b/c= next=1 perms=[31]",
+              "/b/c= next=1 perms=[1, 20]",
               "/b/c/d=d next=0 perms=[31]");
       assertThat(transactions("'mode':'import'", records, pageSize)).isEmpty();
     }

@@ -252,7 +252,8 @@ class PutLifetimeHttpTest extends ZnodeTestBase {
 
   private void setAcl(String permissions) {
     String acl = "{\"acl\":[{\"scheme\":\"world\",\"id\":\"anyone\",\"perms\":[%s]}]}";
-    assertThat(json().put(target + "?view=acl", acl.formatted(permissions)).status())
+    assertThat(
+            json().put(target + "?view=acl&recursive=false", acl.formatted(permissions)).status())
         .isEqualTo(200);
   }
 

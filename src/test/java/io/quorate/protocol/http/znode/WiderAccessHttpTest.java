@@ -404,7 +404,7 @@ class WiderAccessHttpTest extends ZnodeTestBase {
     assertThat(ok(alice().get("/znodes/crm-public?view=acl")).text())
         .doesNotContain(WebServer.digest("bob:pw"));
     ok(bob().delete("/znodes/crm-public/dsn"));
-    ok(send(alice(), "PUT /znodes/crm?view=acl", aclJson(ALICE + "=all")));
+    ok(send(alice(), "PUT /znodes/crm?view=acl&recursive=false", aclJson(ALICE + "=all")));
   }
 
   @Test

@@ -1,7 +1,10 @@
 package io.quorate.protocol.zookeeper.mixed;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.quorate.Seeds;
 import io.quorate.protocol.http.WebServerTestBase;
+import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.zookeeper.ZooKeeperPort;
 import io.quorate.protocol.zookeeper.ZooKeeperPortRig;
 import io.quorate.testing.Prerequisite;
@@ -64,9 +67,20 @@ class MixedRecipesTest extends WebServerTestBase {
     runSeeds("kazoo", recipe);
   }
 
+  /** Odd seeds run in a private folder, with the grants that the manual names. */
   private void runSeeds(String name, Recipe recipe) {
-    String pathPrefix = "/" + name + "-" + recipe + "-";
+    String folder = "/" + name + "-" + recipe;
+    String perms =
+        recipe == Recipe.GROUP ? "'create','read','delete','write'" : "'create','read','delete'";
+    String acl =
+        "[{'scheme':'ip','id':'127.0.0.1','perms':[%s]}]".formatted(perms).replace('\'', '"');
+    assertThat(http().put("/znodes" + folder + "?acl=" + RequestTarget.encode(acl), "").status())
+        .isEqualTo(201);
     Seeds.each(
-        SEEDS, seed -> new MixedRun(server, contenders, recipe, pathPrefix + seed, seed).run());
+        SEEDS,
+        seed -> {
+          String path = folder + (seed % 2 == 0 ? "-" : "/") + seed;
+          new MixedRun(server, contenders, recipe, path, seed).run();
+        });
   }
 }

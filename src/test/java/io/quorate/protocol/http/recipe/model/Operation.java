@@ -235,7 +235,7 @@ sealed interface Operation {
   record SetAcl(ZPath path, boolean isPrivate) implements Operation {
     @Override
     public String http() {
-      return "PUT /acl?path=%s [{%s,'perms':['read','write','create','delete','admin']}]"
+      return "PUT /acl?recursive=false&path=%s [{%s,'perms':['read','write','create','delete','admin']}]"
           .formatted(
               path, isPrivate ? "'scheme':'auth','id':''" : "'scheme':'world','id':'anyone'");
     }

@@ -44,6 +44,9 @@ final class Replica {
   /** The last complete transaction; -1 until the snapshot is complete. */
   private long committedZxid = -1;
 
+  /** Whether the last snapshot was denied, which says that nothing is readable. */
+  private boolean isDenied;
+
   Replica(int port, String credentials, ZPath root, View view, WatchFeed.Transport transport) {
     this.port = port;
     this.credentials = credentials;
@@ -61,7 +64,7 @@ final class Replica {
   }
 
   boolean holds(Map<ZPath, Value> expected) {
-    return committedZxid >= 0 && uncommitted.isEmpty() && values.equals(expected);
+    return (committedZxid >= 0 || isDenied) && uncommitted.isEmpty() && values.equals(expected);
   }
 
   /** Connects if necessary, and consumes the messages that have arrived. */
@@ -75,7 +78,8 @@ final class Replica {
       feed = transport.open(port, credentials, parameters);
     }
     while (feed != null && feed.poll() instanceof JsonNode message) {
-      if (message.has("reload")) {
+      isDenied = position == null && message.path("code").asString("").equals("NOAUTH");
+      if (message.has("reload") || isDenied) {
         disconnect();
         values.clear();
         uncommitted.clear();

@@ -44,6 +44,7 @@ interface WatchFeed extends AutoCloseable {
   final class SseFeed implements WatchFeed {
     private final Socket socket;
     private final InputStream in;
+    private final boolean isDenied;
 
     SseFeed(int port, String authorization, Map<String, String> parameters) {
       String query =
@@ -60,7 +61,8 @@ interface WatchFeed extends AutoCloseable {
         socket.getOutputStream().write(request.getBytes(UTF_8));
         in = new BufferedInputStream(socket.getInputStream());
         String status = RawResponse.readLine(in);
-        Violation.expect(status.contains(" 200"), "a watch is accepted", query, status);
+        isDenied = status.contains(" 403");
+        Violation.expect(isDenied || status.contains(" 200"), "a watch is accepted", query, status);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
@@ -68,6 +70,9 @@ interface WatchFeed extends AutoCloseable {
 
     @Override
     public @Nullable JsonNode poll() {
+      if (isDenied) {
+        return Json.MAPPER.createObjectNode().put("code", "NOAUTH");
+      }
       try {
         while (in.available() > 0) {
           String line = RawResponse.readLine(in);
