@@ -141,10 +141,7 @@ describe('public methods', { skip: !MEMBERS && 'needs a member: ./check http://l
 
   test('a call without permission fails', async () => {
     for (const { owner, name, values } of calls) {
-      // A watch follows changing permissions, so it opens and stays silent.
-      const expected = name === 'watch' ? 'ok' : 'NOAUTH';
-
-      assert.equal(await run(owner, name, namesService(name) ? NAME : DENIED, values), expected, `${owner}.${name}`);
+      assert.equal(await run(owner, name, namesService(name) ? NAME : DENIED, values), 'NOAUTH', `${owner}.${name}`);
     }
   });
 

@@ -150,9 +150,7 @@ class PublicMethodsTest(WithMembers):
         self.addCleanup(self.client.delete, self.client.create(f"/services/{self.name}", acl=STRANGER))
 
         async def check(client: Any, call: Call) -> None:
-            # A watch follows changing permissions, so it opens and stays silent.
-            expected = "ok" if call.name == "watch" else "NOAUTH"
-            self.assertEqual(await self.outcome(client, call, self.name if call.names_service else denied), expected)
+            self.assertEqual(await self.outcome(client, call, self.name if call.names_service else denied), "NOAUTH")
 
         self.for_each_call(check)
 

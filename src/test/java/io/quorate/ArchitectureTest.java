@@ -248,6 +248,7 @@ class ArchitectureTest {
               "LiveRecipes",
               "PreviewGuard",
               "StaleBatchGuard",
+              "LockoutGuard",
               "WiderAccessGuard",
               "Registrations",
               "PurgeController",

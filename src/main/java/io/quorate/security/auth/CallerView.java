@@ -180,9 +180,13 @@ public final class CallerView {
   }
 
   /** Whether the caller may read a znode or a policy's path below {@code root}. Takes O(n). */
-  public boolean mayReadBelow(ZPath root) {
-    return state.policies().within(root).anyMatch(policy -> mayReadHistory(policy.path()))
-        || anyBelow(root, (path, node) -> true);
+  public boolean mayReadBelow(ZPath root, Predicate<ZPath> isIncluded) {
+    return state
+            .policies()
+            .within(root)
+            .map(Policies.Policy::path)
+            .anyMatch(isIncluded.and(this::mayReadHistory))
+        || anyBelow(root, (path, node) -> isIncluded.test(path));
   }
 
   /** Visits the znodes within {@code root} that differ from {@code older}, if both are readable. */

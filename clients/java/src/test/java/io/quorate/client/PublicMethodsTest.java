@@ -140,10 +140,7 @@ class PublicMethodsTest {
   @ParameterizedTest
   @MethodSource("calls")
   void callWithoutPermissionFails(Call call) throws Exception {
-    // A watch follows changing permissions, so it opens and stays silent.
-    String expected = call.method.getName().equals("watch") ? "ok" : "NOAUTH";
-
-    assertEquals(expected, run(call, call.namesService() ? NAME : DENIED));
+    assertEquals("NOAUTH", run(call, call.namesService() ? NAME : DENIED));
   }
 
   @ParameterizedTest
@@ -321,6 +318,7 @@ class PublicMethodsTest {
       case "ZnodeValue" -> ZnodeValue.of("8", "text/x-new");
       case "int" -> 0;
       case "long" -> 1L;
+      case "boolean" -> true;
       case "Duration" -> Duration.ofSeconds(10);
       case "List", "Collection" -> List.of(Acl.anyone(Permission.READ, Permission.ADMIN));
       case "CreateMode" -> CreateMode.PERSISTENT;

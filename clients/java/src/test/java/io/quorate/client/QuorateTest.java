@@ -262,7 +262,10 @@ public class QuorateTest {
     try (var member =
             new FakeMember(
                 request ->
-                    request.respond(403, Map.of("Quorate-Zxid", "0x5"), "{\"code\":\"NOAUTH\"}"));
+                    request.respond(
+                        request.path().equals("/watch") ? 200 : 403,
+                        Map.of("Quorate-Zxid", "0x5"),
+                        "{\"code\":\"NOAUTH\"}"));
         var q = to(member).connect();
         var watch = q.watch("/tenants")) {
       assertEquals("0x5", watch.position().orElseThrow());

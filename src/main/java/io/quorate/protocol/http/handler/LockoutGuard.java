@@ -5,6 +5,7 @@ import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.connection.ApiRequest;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.State;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Identity;
@@ -52,6 +53,27 @@ public final class LockoutGuard {
         requireNoLockout(request, path, state);
       }
     }
+  }
+
+  /** A recursive change compares entries by name, and two ACLs may name the caller differently. */
+  static void requireNoLockoutBelow(CallerView after, State before, ZPath root) {
+    if (!after.mayAt(Acl.ADMIN, root)) {
+      return; // the caller gives the whole subtree away
+    }
+    after
+        .unfilteredTree()
+        .diff(
+            before.tree(),
+            (path, old, node) -> {
+              if (node != null && !after.may(Acl.ADMIN, path, node)) {
+                throw new Problem(
+                        409,
+                        "LOCKOUT",
+                        "the ACL of a znode below %s names you differently, so you would lose all access to it; add that entry to the new ACL, or pass %s=true"
+                            .formatted(root, PARAMETER))
+                    .with("path", root.toString());
+              }
+            });
   }
 
   /** Checks the grants of a new policy. */

@@ -252,11 +252,25 @@ public final class WiderAccessGuard {
         options, before, List.of(new Command.Condition(path, new CheckedAcl(etag, requested))));
   }
 
-  /** Rejects an ACL that takes read or write from an identity which would keep it below. */
-  public void checkKeptAccess(WriteOptions options, Command.SetAcl set) {
+  /**
+   * Rejects an ACL that takes read or write from an identity which would keep it below, and a
+   * recursive one that locks its author out of a znode below.
+   */
+  public void checkSubtree(RequestTarget target, WriteOptions options, Command.SetAcl set) {
+    boolean isChosen =
+        set.recursive()
+            ? target.flag(LockoutGuard.PARAMETER)
+            : target.parameter("recursive") != null;
+    if (isChosen) {
+      return;
+    }
     State before = stateReader.linearizableState();
     if (IdempotencyKeys.isRetry(options.idempotencyKey(), before)
         || !(predict(options, before, set).orElse(null) instanceof State after)) {
+      return;
+    }
+    if (set.recursive()) {
+      LockoutGuard.requireNoLockoutBelow(options.caller().view(after), before, set.path());
       return;
     }
     var kept = new KeptAccess(before, after, set.path());

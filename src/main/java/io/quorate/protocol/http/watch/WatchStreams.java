@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.stereotype.Component;
@@ -187,10 +188,12 @@ final class WatchStreams implements SmartLifecycle {
 
   private static boolean mayWatch(State state, WatchSpec interest, HttpCaller caller) {
     CallerView view = caller.view(state);
+    boolean isDeep = interest.scope().withAcls() == WatchTable.Scope.SUBTREE_WITH_ACLS;
+    Predicate<ZPath> isWatched = path -> isDeep || path.depth() <= interest.path().depth() + 1;
     return !view.isDenied(interest.path())
         || (interest.scope().coversChildren()
             && RequestWork.compute(
-                state.tree().weightBytes(), () -> view.mayReadBelow(interest.path())));
+                state.tree().weightBytes(), () -> view.mayReadBelow(interest.path(), isWatched)));
   }
 
   static Problem tooManyStreams() {

@@ -140,7 +140,8 @@ final class ReadViews {
         view.mayReadHistory(root)
             || (extent == Extent.SUBTREE
                 && RequestWork.compute(
-                    view.unfilteredTree().weightBytes(), () -> view.mayReadBelow(root)));
+                    view.unfilteredTree().weightBytes(),
+                    () -> view.mayReadBelow(root, path -> true)));
     if (!mayRead) {
       throw readDenied(view, caller, root);
     }

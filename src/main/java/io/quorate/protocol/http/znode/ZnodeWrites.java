@@ -148,9 +148,7 @@ final class ZnodeWrites {
     var setAcl = new Command.SetAcl(path, acl, precondition, target.flag("recursive"));
     WriteOptions options = submitter.writeOptions(request, target, body);
     accessGuard.checkAcls(target, options, List.of(setAcl));
-    if (target.parameter("recursive") == null) {
-      accessGuard.checkKeptAccess(options, setAcl);
-    }
+    accessGuard.checkSubtree(target, options, setAcl);
     WriteResult result = submitter.submit(options, setAcl);
     Outcome.Updated updated = (Outcome.Updated) result.outcome();
     Stat stat = updated.stat();

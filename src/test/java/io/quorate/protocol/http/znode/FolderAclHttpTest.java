@@ -128,6 +128,25 @@ class FolderAclHttpTest {
     assertThat(carol.get(watch).code()).isEqualTo("NOAUTH");
   }
 
+  @Test
+  void watchOfTheChildrenIsDeniedIfOnlyAGrandchildIsReadable() {
+    create("/a", TEAM_ONLY);
+    create("/a/shared", "[" + entry("carol:secret", "read") + "]");
+
+    assertThat(as("carol:secret").get("/watch?duration=0s&depth=1&path=" + folder).code())
+        .isEqualTo("NOAUTH");
+  }
+
+  @Test
+  void recursiveChangeThatNamesItsAuthorDifferentlyIsALockout() {
+    create("/a", TEAM_ONLY);
+    String byAddress = "[{\"scheme\":\"ip\",\"id\":\"127.0.0.1\",\"perms\":[\"all\"]}]";
+
+    assertThat(setAcl("&recursive=true", byAddress).code()).isEqualTo("LOCKOUT");
+    assertThat(statusOfRead(TEAM, "/a")).isEqualTo(200);
+    succeed(setAcl("&recursive=true&allow-lockout=true", byAddress));
+  }
+
   private void create(String child, String acl) {
     succeed(as(TEAM).put("/znodes" + folder + child + "?acl=" + RequestTarget.encode(acl), ""));
   }

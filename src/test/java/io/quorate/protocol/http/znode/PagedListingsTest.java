@@ -11,6 +11,7 @@ import io.quorate.state.Command;
 import io.quorate.state.Precondition;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.testing.ClientMemories;
@@ -68,6 +69,21 @@ class PagedListingsTest {
     assertThat(states.count()).isEqualTo(1);
     assertThat(listings.resume(last, ZPath.ROOT, new HttpCaller(List.of(), false))).isPresent();
     assertThat(listings.resume(first, ZPath.ROOT, new HttpCaller(List.of(), false))).isEmpty();
+  }
+
+  @Test
+  void resumedListingIsAuthorizedForItsNewCaller() {
+    var listings = new PagedListings(clock, member.server.pinnedStates(), DIRECT);
+    String id =
+        listings.open(
+            CallerView.of(member.coordinator().state(), List.of(Identity.SUPER)), ZPath.ROOT);
+
+    assertThat(
+            listings
+                .resume(id, ZPath.ROOT, new HttpCaller(List.of(), false))
+                .orElseThrow()
+                .identities())
+        .isEmpty();
   }
 
   private String openListing(PagedListings listings) {
