@@ -335,7 +335,7 @@ final class OperatorCommands {
       }
       if (backup != null) {
         RemoteZnode.requireExactPath(source);
-        new BackupRestore(
+        new BackupTransfer(
                 this, source, backup, at, keyFile.load(), restoresAcls, widerAccess, inBatches)
             .run(reveal.secrets(), yes, isDryRun);
         return Cli.EXIT_OK;

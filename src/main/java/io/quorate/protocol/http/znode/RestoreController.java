@@ -44,7 +44,7 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Serves {@code POST /restore} and {@code POST /keys/restore}: restores a subtree or a range of
- * etcd keys to an earlier state, in one transaction or as a {@link BatchedRestore}.
+ * etcd keys to an earlier state, in one transaction or as a {@link BatchedTransfer}.
  */
 @Controller
 class RestoreController implements RestoreApi {
@@ -197,9 +197,9 @@ class RestoreController implements RestoreApi {
                 : "keep the current ACLs");
     WriteOptions options = submitter.writeOptions(request, target, body);
     var resumeCheck = new RestoreResumeCheck(stateReader, path, at, !isZxid(atText));
-    BatchedRestore batched =
+    BatchedTransfer batched =
         restore.inBatches()
-            ? new BatchedRestore(submitter, accessGuard, target, options, resumeCheck, transfer)
+            ? new BatchedTransfer(submitter, accessGuard, target, options, resumeCheck, transfer)
             : null;
     if (isDryRun) {
       Gains gains =
@@ -261,13 +261,13 @@ class RestoreController implements RestoreApi {
   }
 
   private static Response applyBatches(
-      BatchedRestore batched,
+      BatchedTransfer batched,
       State state,
       ZPath path,
       @Nullable String keys,
       long at,
       @Nullable List<String> skipped) {
-    BatchedRestore.Applied applied = batched.apply();
+    BatchedTransfer.Applied applied = batched.apply();
     var changes = new ArrayList<RestoreChange>();
     var zxids = new ArrayList<String>();
     long zxid = state.zxid();

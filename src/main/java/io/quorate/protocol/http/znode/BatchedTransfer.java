@@ -35,7 +35,7 @@ import java.util.function.BiConsumer;
  * of those znodes are deleted again. A deleted queue below the path must fit in one transaction,
  * because the next plan would take a partial one for a live queue.
  */
-final class BatchedRestore {
+final class BatchedTransfer {
   /** A request applies 1/4 of the batches, so that the repeated checks have a linear total cost. */
   private static final int APPLIED_SHARE_DIVISOR = 4;
 
@@ -50,7 +50,7 @@ final class BatchedRestore {
   /** The transactions of one request, and the gains that it has permitted for all batches. */
   record Applied(List<WriteResult> results, int remainingCount, GainReport gains) {}
 
-  BatchedRestore(
+  BatchedTransfer(
       CommandSubmitter submitter,
       WiderAccessGuard accessGuard,
       RequestTarget target,

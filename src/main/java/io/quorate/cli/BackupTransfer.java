@@ -31,7 +31,7 @@ import tools.jackson.databind.node.ObjectNode;
  * @param at the zxid or time in an archive; null for its newest state
  * @param restoresAcls whether existing znodes get their earlier ACLs
  */
-record BackupRestore(
+record BackupTransfer(
     CliCommand command,
     String root,
     String source,
