@@ -7318,10 +7318,18 @@ components:
           type: string
           description: "The destination path, which must not exist. Missing parents\
             \ are created."
+        at:
+          type: string
+          description: "Copies the subtree as it was at this zxid, or at a time such\
+            \ as 2026-12-01T10:00:00Z."
         move:
           type: boolean
         dryRun:
           type: boolean
+        inBatches:
+          type: boolean
+          description: "Allows several transactions for a copy. After an interruption,\
+            \ delete the destination and repeat it."
         gains:
           type: boolean
           description: "Has no effect: the response always has \"gains\"."
@@ -10356,13 +10364,21 @@ components:
           type: string
         reason:
           type: string
-          description: excluded is the existing znode of a record with skip. Drop
-            the steps of later requests below a deleted-queue.
+          description: "excluded is the existing znode of a record with skip. Drop\
+            \ the steps of later requests below a deleted-queue. An import or an apply\
+            \ names a recipe that differs from its records, and an incomplete-queue\
+            \ that lacks an item."
           enum:
           - in-use
           - hidden
           - excluded
           - deleted-queue
+          - recipe
+          - incomplete-queue
+        counter:
+          type: integer
+          format: int64
+          description: The current value of a counter.
       required:
       - path
       - reason
@@ -10490,6 +10506,10 @@ components:
           type: boolean
           description: "Applies nothing. The response is the transaction's error,\
             \ or has no results."
+        usage:
+          type: string
+          description: "For a dry run that follows others of one change: the usage\
+            \ in the previous response."
     TransactionAnswer:
       type: object
       additionalProperties: true
@@ -10506,6 +10526,10 @@ components:
           $ref: "#/components/schemas/ReadGains"
           description: "The clients that gain read access. Only in a dry run, and\
             \ with allow-wider-access."
+        usage:
+          type: string
+          description: "Only in a dry run: what it and the earlier ones add to the\
+            \ quotas. Opaque."
     TransactionResult:
       type: object
       additionalProperties: true

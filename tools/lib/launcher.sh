@@ -31,14 +31,16 @@ quorate_scan() {
       *:--data-dir=* | *:--quorate.data-dir=*) quorate_data=${quorate_word#*=} ;;
       *:--config=*) quorate_config=${quorate_word#*=} ;;
       *:--help | *:-h | member:--version) quorate_kind='command' && break ;;
-      offline:--from-backup | offline:--from-backup=*) quorate_kind=full && break ;;
-      offline:* | *:--* | *:-o* | *:server) ;;
+      offline:--from-backup | offline:--from-backup=* | copy:--from-backup | copy:--from-backup=*) quorate_kind=full && break ;;
+      offline:* | copy:* | *:--* | *:-o* | *:server) ;;
+      *:copy) quorate_kind=copy ;;
       *:restore | *:recover | *:migrate) quorate_kind=offline ;;
       *:init | *:certificates | *:backup) quorate_kind=full && break ;;
       *:run | *:register | *:lock | *:lead | *:pull) quorate_kind=wrapper quorate_wrapper=$quorate_word && break ;;
       *) quorate_kind='command' && break ;;
     esac
   done
+  [ "$quorate_kind" != copy ] || quorate_kind='command'
   case $quorate_kind in command | wrapper | full) quorate_data='' quorate_config='' ;; esac
 }
 

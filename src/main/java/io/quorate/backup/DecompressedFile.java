@@ -10,6 +10,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -36,6 +37,8 @@ public final class DecompressedFile implements Closeable {
   private static final String GZIP = "1f8b";
   private static final String ZIP = "504b0304";
   private static final String TAR = "7573746172";
+  private static final String EXPORT =
+      HexFormat.of().formatHex("{\"path\"".getBytes(StandardCharsets.US_ASCII));
   private static final int TAR_MAGIC_OFFSET = 257;
 
   /** Compression formats by their magic number. */
@@ -131,6 +134,9 @@ public final class DecompressedFile implements Closeable {
   private static void rejectUnsupported(Path source, String header) throws IOException {
     if (header.startsWith(TAR, 2 * TAR_MAGIC_OFFSET)) {
       throw new IOException(source + " is a tar archive; extract the snapshot from it first");
+    }
+    if (header.startsWith(EXPORT)) {
+      throw new IOException(source + " is an export, not a backup; load it with quorate import");
     }
     for (Map.Entry<String, String> format : FORMATS.entrySet()) {
       if (header.startsWith(format.getKey())) {

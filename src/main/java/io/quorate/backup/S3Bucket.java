@@ -165,7 +165,8 @@ final class S3Bucket implements Bucket, AutoCloseable {
     if (reason.startsWith("Unable to load credentials")) {
       reason =
           "no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, a profile"
-              + " in ~/.aws, or assign an IAM role to this machine";
+              + " in ~/.aws, or assign an IAM role to this machine. "
+              + reason;
     }
     return new IOException("bucket " + bucket + ": " + reason, e);
   }

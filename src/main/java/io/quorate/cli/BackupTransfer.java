@@ -2,6 +2,7 @@ package io.quorate.cli;
 
 import io.quorate.backup.BackupSubtree;
 import io.quorate.backup.BackupSubtree.Entry;
+import io.quorate.backup.BucketFiles;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.ProcessArguments;
@@ -19,17 +20,18 @@ import io.quorate.storage.encryption.Encryption;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Implements {@code restore PATH --from-backup}: turns a subtree of a backup into records, for
- * which the member plans the restore. The source is read completely before the first request.
+ * Implements {@code --from-backup} of {@code restore} and {@code copy}: turns a subtree of a backup
+ * into records, for which the member plans. The source is read completely before the first request.
  *
  * @param source a backup file, or an archive's directory or bucket
  * @param at the zxid or time in an archive; null for its newest state
- * @param restoresAcls whether existing znodes get their earlier ACLs
  */
 record BackupTransfer(
     CliCommand command,
@@ -37,16 +39,20 @@ record BackupTransfer(
     String source,
     @Nullable String at,
     Encryption encryption,
-    boolean restoresAcls,
     WiderAccessOption widerAccess,
     InBatchesOption inBatches) {
   /** In the order of their bits. */
   private static final List<String> PERMISSION_NAMES =
       List.of("read", "write", "create", "delete", "admin");
 
-  void run(Secrets secrets, boolean yes, boolean isDryRun) {
+  /**
+   * @param restoresAcls whether existing znodes get their earlier ACLs
+   */
+  void restore(Secrets secrets, boolean restoresAcls, boolean yes, boolean isDryRun) {
     try (var records = new SubtreeRecords()) {
-      addRecords(records);
+      BackupSubtree subtree = readSource();
+      addRecords(records, subtree.ancestors(), path -> path);
+      addRecords(records, subtree.znodes(), path -> path);
       Map<String, Object> options = Map.of("mode", "restore", "restoreAcls", restoresAcls);
       SubtreePlan plan = SubtreePlan.request(command, root, records, options, secrets);
       plan.print();
@@ -70,17 +76,41 @@ record BackupTransfer(
     }
   }
 
-  private void addRecords(SubtreeRecords records) throws IOException {
-    BackupSubtree subtree = readSource();
-    command.warn(
-        "%s has %d znodes at and below %s, at zxid 0x%x (%s)"
-            .formatted(source, subtree.znodes().size(), root, subtree.zxid(), subtree.time()));
-    long nowMs = System.currentTimeMillis();
-    for (List<Entry> entries : List.of(subtree.ancestors(), subtree.znodes())) {
-      for (Entry entry : entries) {
-        byte[] data = entry.node().data().map(Bytes::toArray).orElse(null);
-        records.add(entry.path().toString(), fieldsOf(entry, nowMs), data);
+  /** Copies the subtree to {@code to}, and returns the fields of {@code POST /copy}'s response. */
+  JsonNode copy(String to, boolean isDryRun) {
+    try (var records = new SubtreeRecords()) {
+      List<Entry> znodes = readSource().znodes();
+      int rootLength = root.equals("/") ? 0 : root.length();
+      addRecords(records, znodes, path -> path.equals(root) ? to : to + path.substring(rootLength));
+      SubtreePlan plan =
+          SubtreePlan.request(command, to, records, Map.of("mode", "import"), Secrets.MASKED);
+      if (!plan.creates(to)) {
+        throw CliException.failed(to + " exists; nothing was copied (NODEEXISTS)");
       }
+      List<TransactionBuilder> batches =
+          plan.transactions(widerAccess, inBatches.isSet, path -> path);
+      PlanValidation.requireApplicable(command, batches);
+      ObjectNode result = CliJson.MAPPER.createObjectNode().put("from", root).put("to", to);
+      result.put("znodes", znodes.size());
+      result.put("bytes", znodes.stream().mapToLong(entry -> entry.node().dataLength()).sum());
+      if (!isDryRun) {
+        var progress = new BatchProgress(command, "Delete " + to + ", and repeat the copy");
+        progress.commitAll(batches, 0);
+        result.put("zxid", progress.lastZxid());
+      }
+      return result;
+    } catch (IOException e) {
+      throw CliException.of(e);
+    }
+  }
+
+  private static void addRecords(
+      SubtreeRecords records, List<Entry> entries, UnaryOperator<String> destination)
+      throws IOException {
+    long nowMs = System.currentTimeMillis();
+    for (Entry entry : entries) {
+      byte[] data = entry.node().data().map(Bytes::toArray).orElse(null);
+      records.add(destination.apply(entry.path().toString()), fieldsOf(entry, nowMs), data);
     }
   }
 
@@ -88,7 +118,13 @@ record BackupTransfer(
     String location =
         BucketUrl.isBucketUrl(source) ? source : ProcessArguments.path(source).toString();
     try {
-      return BackupSubtree.read(location, at, ZPath.of(root), encryption, command::warn);
+      BackupSubtree subtree =
+          BackupSubtree.read(
+              BucketFiles.downloadIfFile(location), at, ZPath.of(root), encryption, command::warn);
+      command.warn(
+          "%s has %d znodes at and below %s, at zxid 0x%x (%s)"
+              .formatted(source, subtree.znodes().size(), root, subtree.zxid(), subtree.time()));
+      return subtree;
     } catch (IllegalPathException e) {
       throw CliException.failed(String.valueOf(e.getMessage()));
     } catch (OutOfMemoryError e) { // only this thread runs, and the partial state is garbage now
@@ -138,7 +174,7 @@ record BackupTransfer(
 
   private void warnAboutOmissions(SubtreePlan plan) {
     for (String path : plan.skipped("in-use")) {
-      command.warn(SubtreeRestore.SKIPPED_RECIPE.formatted(path));
+      plan.warnAboutRecipe(path, SubtreeRestore.SKIPPED_RECIPE);
     }
     for (String queue : plan.skipped("deleted-queue")) {
       command.warn(

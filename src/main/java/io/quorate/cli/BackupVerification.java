@@ -3,6 +3,7 @@ package io.quorate.cli;
 import io.quorate.backup.ArchiveVerifier;
 import io.quorate.backup.ArchiveVerifier.Report;
 import io.quorate.backup.ArchiveVerifier.Span;
+import io.quorate.backup.BucketFiles;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.ProcessArguments;
 import io.quorate.config.BucketUrl;
@@ -44,7 +45,7 @@ final class BackupVerification {
   static void run(CliCommand command, String location, Encryption encryption) {
     Report report;
     try {
-      report = verify(location, encryption);
+      report = verify(BucketFiles.downloadIfFile(location), encryption);
     } catch (IOException e) {
       throw CliException.of(e);
     }

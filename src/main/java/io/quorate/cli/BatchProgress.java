@@ -16,10 +16,19 @@ import java.util.Map;
  */
 final class BatchProgress {
   private final CliCommand command;
+  private final String remedy;
   private final List<String> zxids = new ArrayList<>();
 
   BatchProgress(CliCommand command) {
+    this(command, "Run the command again to continue");
+  }
+
+  /**
+   * @param remedy what to do after an interruption
+   */
+  BatchProgress(CliCommand command, String remedy) {
     this.command = command;
+    this.remedy = remedy;
   }
 
   /**
@@ -90,6 +99,10 @@ final class BatchProgress {
     zxids.add(zxid);
   }
 
+  String lastZxid() {
+    return zxids.getLast();
+  }
+
   int count() {
     return zxids.size();
   }
@@ -112,11 +125,11 @@ final class BatchProgress {
     if (zxids.isEmpty()) {
       return failure;
     }
-    String remedy = failure.httpStatus() == 410 ? "" : ". Run the command again to continue";
+    String advice = failure.httpStatus() == 410 ? "" : ". " + remedy;
     return new CliException(
         failure.exitStatus(),
         "stopped after %d transactions from zxid %s on, which stay applied: %s%s"
-            .formatted(count(), zxids.getFirst(), failure.getMessage(), remedy));
+            .formatted(count(), zxids.getFirst(), failure.getMessage(), advice));
   }
 
   /** Prints the result of several transactions. */

@@ -11,6 +11,6 @@ final class InBatchesOption {
       names = "--in-batches",
       description =
           "Allow several transactions for a large change, which is then not atomic. After an"
-              + " interruption, run the command again.")
+              + " interruption, run the command again; for a copy, delete its destination first.")
   boolean isSet;
 }

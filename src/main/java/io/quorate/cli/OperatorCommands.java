@@ -1,5 +1,6 @@
 package io.quorate.cli;
 
+import io.quorate.backup.BucketFiles;
 import io.quorate.cli.client.CliClient;
 import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
@@ -335,9 +336,8 @@ final class OperatorCommands {
       }
       if (backup != null) {
         RemoteZnode.requireExactPath(source);
-        new BackupTransfer(
-                this, source, backup, at, keyFile.load(), restoresAcls, widerAccess, inBatches)
-            .run(reveal.secrets(), yes, isDryRun);
+        new BackupTransfer(this, source, backup, at, keyFile.load(), widerAccess, inBatches)
+            .restore(reveal.secrets(), restoresAcls, yes, isDryRun);
         return Cli.EXIT_OK;
       }
       if ((at == null) == (directory == null)) {
@@ -365,10 +365,11 @@ final class OperatorCommands {
     }
 
     private String restoreDataDirectory(Path dataDir) throws IOException {
-      if (BucketUrl.isBucketUrl(source) || Files.isDirectory(Path.of(source))) {
-        return bump.applyTo(offline()).restoreFromArchive(source, to, dataDir, id);
+      String location = BucketFiles.downloadIfFile(source);
+      if (BucketUrl.isBucketUrl(location) || Files.isDirectory(Path.of(location))) {
+        return bump.applyTo(offline()).restoreFromArchive(location, to, dataDir, id);
       }
-      Path from = Path.of(source);
+      Path from = Path.of(location);
       if (to != null) {
         throw CliException.failed(
             "--to requires an archive directory, but " + from + " is not a directory");

@@ -3,7 +3,7 @@ package io.quorate.cli;
 import io.quorate.cli.client.CliClient.Request;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.subtree.TransactionBuilder;
-import io.quorate.cli.subtree.TransactionBuilder.Rejection;
+import io.quorate.cli.subtree.TransactionBuilder.Prediction;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,32 +22,36 @@ final class PlanValidation {
   static Optional<CliException> dryRun(CliCommand command, List<TransactionBuilder> transactions) {
     Optional<CliException> firstDenial = Optional.empty();
     boolean areValuesValid = false;
+    String usage = "";
     for (int i = 0; i < transactions.size(); i++) {
       TransactionBuilder changes = transactions.get(i);
-      Rejection rejection = changes.dryRun(command.client()).orElse(null);
-      if (rejection != null) {
+      Prediction prediction = changes.dryRun(command.client(), usage);
+      usage = prediction.usage();
+      if (prediction.error() instanceof CliException error) {
         if (!areValuesValid) { // a dry run stops at the first violation
           requireValid(command, transactions.subList(i, transactions.size()));
           areValuesValid = true;
         }
-        CliException denial = requireOnlyDenied(changes, rejection);
-        firstDenial = firstDenial.or(() -> Optional.of(denial));
+        CliException rejection = withRemedy(error, changes, i > 0);
+        if (!prediction.isDenial()) {
+          throw rejection;
+        }
+        firstDenial = firstDenial.or(() -> Optional.of(rejection));
       }
     }
     return firstDenial;
   }
 
-  private static CliException requireOnlyDenied(TransactionBuilder changes, Rejection rejection) {
-    String remedy =
-        rejection.error().httpStatus() == 413 && changes.inBatches().size() > 1
-            ? "; " + InBatchesOption.REMEDY
-            : "";
-    var error =
-        CliException.failed(rejection.error().getMessage() + "; nothing was written" + remedy);
-    if (!rejection.isDenial()) {
-      throw error;
+  private static CliException withRemedy(
+      CliException error, TransactionBuilder changes, boolean followsOthers) {
+    String message = error.getMessage() + "; nothing was written";
+    if (error.httpStatus() == 413 && changes.inBatches().size() > 1) {
+      message += "; " + InBatchesOption.REMEDY;
+    } else if (followsOthers && message.contains("(QUOTAEXCEEDED)")) {
+      message +=
+          ". A quota must hold after each transaction, so delete the old znodes first, or raise it";
     }
-    return error;
+    return CliException.failed(message);
   }
 
   /** Like {@link #dryRun}, but also throws for a missing permission. */

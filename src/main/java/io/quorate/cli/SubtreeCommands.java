@@ -1,6 +1,7 @@
 package io.quorate.cli;
 
 import io.quorate.cli.client.CliClient.Request;
+import io.quorate.cli.client.CliClient.Response;
 import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.ProcessArguments;
@@ -17,12 +18,16 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -69,14 +74,13 @@ final class SubtreeCommands {
           : super.withRemedy(error);
     }
 
-    int transfer(boolean isMove) {
-      String verb = isMove ? "moved" : "copied";
+    /**
+     * @param transfer gets the normalized paths, and returns the response of {@code POST /copy}
+     */
+    int transfer(String verb, BiFunction<String, String, JsonNode> transfer) {
       String from = RemoteZnode.normalizePath(source);
-      String to = RemoteZnode.normalizePath(target);
       EtcdKeySupport.warnIfKeysSkipped(this, from, verb, "copy them with an etcd client");
-      Map<String, Object> body = Map.of("from", from, "to", to, "move", isMove, "dryRun", isDryRun);
-      JsonNode result =
-          client().send(Request.of("POST", widerAccess.ifSet("/copy")).json(body)).json();
+      JsonNode result = transfer.apply(from, RemoteZnode.normalizePath(target));
       String summary =
           "%d znodes with %d bytes"
               .formatted(result.path("znodes").asInt(0), result.path("bytes").asLong(0));
@@ -87,13 +91,62 @@ final class SubtreeCommands {
               : summary + " " + verb + " at zxid " + result.path("zxid").asString(""));
       return Cli.EXIT_OK;
     }
+
+    Request request(String from, String to, Map<String, Object> options) {
+      var body = new LinkedHashMap<>(options);
+      body.putAll(Map.of("from", from, "to", to, "dryRun", isDryRun));
+      return Request.of("POST", widerAccess.ifSet("/copy")).json(body);
+    }
   }
 
-  @Command(name = "copy", description = "Copy a subtree in one transaction.")
+  @Command(name = "copy", description = "Copy a subtree, as it is or as it was.")
   static final class Copy extends Transfer {
+    /** One request applies all batches. */
+    private static final Duration BATCHES_TIMEOUT = Duration.ofMinutes(10);
+
+    @Option(
+        names = "--at",
+        paramLabel = "ZXID|TIME",
+        description = "Copy the subtree as it was at this zxid or timestamp.")
+    @Nullable String at;
+
+    @Option(
+        names = "--from-backup",
+        paramLabel = "SOURCE",
+        description =
+            "Copy FROM out of this backup file, archive directory or s3:// location. --at needs an archive.")
+    @Nullable String backup;
+
+    @Mixin InBatchesOption inBatches = new InBatchesOption();
+    @Mixin KeyFileOption keyFile = new KeyFileOption();
+
     @Override
     public Integer call() {
-      return transfer(false);
+      return transfer("copied", this::copy);
+    }
+
+    private JsonNode copy(String from, String to) {
+      if (backup != null) {
+        return new BackupTransfer(this, from, backup, at, keyFile.load(), widerAccess, inBatches)
+            .copy(to, isDryRun);
+      }
+      Map<String, Object> options = new HashMap<>(at == null ? Map.of() : Map.of("at", at));
+      Response atomic = client().sendUnchecked(request(from, to, options));
+      if (atomic.status() != 413 || !inBatches.isSet) {
+        return atomic.requireSuccess().json();
+      }
+      options.put("inBatches", true);
+      return client().send(request(from, to, options).readTimeout(BATCHES_TIMEOUT)).json();
+    }
+
+    @Override
+    String withRemedy(String error) {
+      boolean mayBePartial =
+          inBatches.isSet
+              && error.matches("(?s).*\\((NODEEXISTS|CONNECTIONLOSS|OPERATIONTIMEOUT)\\)");
+      return mayBePartial
+          ? error + "; if a copy was interrupted, delete " + target + " and repeat it"
+          : super.withRemedy(error);
     }
   }
 
@@ -103,7 +156,8 @@ final class SubtreeCommands {
     public Integer call() {
       RemoteZnode.requireExactPath(source);
       RemoteZnode.requireExactPath(target);
-      return transfer(true);
+      return transfer(
+          "moved", (from, to) -> client().send(request(from, to, Map.of("move", true))).json());
     }
   }
 
@@ -376,6 +430,7 @@ final class SubtreeCommands {
         if (!isDryRun && !plan.isEmpty()) {
           new BatchProgress(this).commitWithUndo(batches, false, "imported", root, "");
         }
+        plan.requireCompleteQueues();
       } catch (IOException e) {
         throw CliException.failed(file + " cannot be read: " + CliException.reason(e));
       }

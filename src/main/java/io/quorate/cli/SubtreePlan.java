@@ -36,6 +36,8 @@ final class SubtreePlan {
   /** Maximum number of changes to list. Further changes are only counted. */
   private static final int MAX_LISTED_CHANGES = 1_000;
 
+  private static final String INCOMPLETE_QUEUE = "incomplete-queue";
+
   private static final List<String> OPERATIONS =
       List.of("create", "set", "delete", "setAcl", "sequence");
 
@@ -53,6 +55,7 @@ final class SubtreePlan {
   private final Map<Integer, Phase> phases = new TreeMap<>();
   private final Map<ObjectNode, ObjectNode> sharedFields = new HashMap<>();
   private final Map<String, String> skipReasons = new TreeMap<>();
+  private final Map<String, Long> skippedCounters = new HashMap<>();
   private final List<String> warnings = new ArrayList<>();
   private final Set<String> unnormalized = new HashSet<>();
   private int created;
@@ -136,7 +139,11 @@ final class SubtreePlan {
     }
     for (JsonNode znode : page.path("skipped")) {
       String reason = znode.path("reason").asString("");
-      skipReasons.put(znode.path("path").asString(""), reason);
+      String path = znode.path("path").asString("");
+      skipReasons.merge(path, reason, (old, later) -> old.equals(INCOMPLETE_QUEUE) ? old : later);
+      if (znode.has("counter")) {
+        skippedCounters.put(path, znode.path("counter").asLong());
+      }
       hasDeletedQueues |= reason.equals("deleted-queue");
     }
     page.path("warnings").forEach(warning -> warnings.add(warning.asString("")));
@@ -240,6 +247,38 @@ final class SubtreePlan {
         .toList();
   }
 
+  /** Names a recipe that the plan leaves alone, and both values of a counter. */
+  void warnAboutRecipe(String path, String format) {
+    String source = new String(records.valueOf(path), StandardCharsets.UTF_8).strip();
+    command.warn(
+        format.formatted(path)
+            + (skippedCounters.get(path) instanceof Long current
+                ? formatCounter(current.toString(), source)
+                : ""));
+  }
+
+  /** Returns an empty string unless both are numbers. */
+  static String formatCounter(String current, String source) {
+    boolean areNumbers = current.matches("-?\\d{1,19}") && source.matches("-?\\d{1,19}");
+    return areNumbers ? ": it is %s, and %s in the source".formatted(current, source) : "";
+  }
+
+  /** Fails if a queue stays without items of the records, as after an interrupted import. */
+  void requireCompleteQueues() {
+    List<String> queues = skipped(INCOMPLETE_QUEUE);
+    if (!queues.isEmpty()) {
+      throw CliException.failed(
+          "existing queues stay as they are, and these lack items of the source: %s. To add those, import to a side path, and use quorate requeue"
+              .formatted(String.join(", ", queues)));
+    }
+  }
+
+  boolean creates(String path) {
+    return phases.values().stream()
+        .flatMap(phase -> phase.steps.stream())
+        .anyMatch(step -> step.kind().equals("create") && step.path().equals(path));
+  }
+
   /** Returns the existing paths that are not in Unicode NFC, and their existing NFC forms. */
   Set<String> unnormalized() {
     return unnormalized;
@@ -275,6 +314,11 @@ final class SubtreePlan {
       printer.line("%d to create, %d to change, %d to delete".formatted(created, changed, deleted));
     }
     warnings.stream().limit(MAX_LISTED_CHANGES).forEach(command::warn);
+    skipped("recipe")
+        .forEach(
+            path ->
+                warnAboutRecipe(
+                    path, "%s is a queue, counter, lock, barrier or group, and stays as it is"));
     if (keptValues > 0) {
       command.warn("existing values kept instead of those in the file: " + keptValues);
     }

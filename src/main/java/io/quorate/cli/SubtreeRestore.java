@@ -7,9 +7,12 @@ import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.RemoteZnode;
 import io.quorate.cli.client.Secrets;
 import io.quorate.cli.subtree.ValueDiff;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Set;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -99,7 +102,17 @@ record SubtreeRestore(
     JsonNode plan = dryRun.requireSuccess().json();
     printChanges(plan, secrets);
     for (JsonNode recipe : plan.path("skipped")) {
-      command.warn(SKIPPED_RECIPE.formatted(recipe.asString("")));
+      String path = recipe.asString("");
+      String values =
+          compare(
+              secrets,
+              path,
+              plan.path("at").asString(""),
+              (current, past) ->
+                  SubtreePlan.formatCounter(
+                      new String(current, StandardCharsets.UTF_8),
+                      new String(past, StandardCharsets.UTF_8)));
+      command.warn(SKIPPED_RECIPE.formatted(path) + values);
     }
     if (skipsKeys(plan)) {
       command.warn(
@@ -129,6 +142,15 @@ record SubtreeRestore(
 
   /** Returns the diff from the current value to that at {@code zxid}; empty if either is absent. */
   private String valueDiff(Secrets secrets, String path, String zxid) {
+    return compare(
+        secrets,
+        path,
+        zxid,
+        (current, past) -> ValueDiff.formatDiff(command.printer(), current, past));
+  }
+
+  private String compare(
+      Secrets secrets, String path, String zxid, BiFunction<byte[], byte[], String> format) {
     CliClient client = command.client();
     try {
       JsonNode current = secrets.read(client, CliClient.target("/znodes", path, "view", "node"));
@@ -136,10 +158,9 @@ record SubtreeRestore(
           secrets.read(client, CliClient.target("/znodes", path, "view", "node", "at", zxid));
       return Secrets.isMasked(current) || Secrets.isMasked(restored)
           ? Secrets.PLACEHOLDER
-          : ValueDiff.formatDiff(
-              command.printer(), RemoteZnode.decodeData(current), RemoteZnode.decodeData(restored));
+          : format.apply(RemoteZnode.decodeData(current), RemoteZnode.decodeData(restored));
     } catch (CliException e) {
-      if (e.httpStatus() != 404) {
+      if (!List.of(401, 403, 404, 410).contains(e.httpStatus())) {
         throw e;
       }
       return "";

@@ -375,6 +375,11 @@ public record State(
         });
   }
 
+  /** Only for a dry run, since the usage no longer matches the data. */
+  public State withQuotaUsage(QuotaUsage other) {
+    return with(next -> next.quotaUsage = other);
+  }
+
   public State withMigration(Migration other) {
     return with(next -> next.migration = other);
   }

@@ -20,6 +20,7 @@ import java.net.InetSocketAddress;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +28,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -136,6 +138,20 @@ abstract class BucketTestBase {
   }
 
   /** Some stores do not decode Amazon's signed chunks and keep the signatures in the object. */
+  @Test
+  void locationMayNameASingleFile() throws Exception {
+    byte[] content = new byte[(8 << 20) + 1];
+    new Random(1).nextBytes(content);
+    try (S3Bucket bucket = S3Bucket.open(ObjectStoreServer.BUCKET)) {
+      bucket.put("nightly/quorate.backup", ByteBuffer.wrap(content));
+    }
+
+    assertThat(Path.of(BucketFiles.downloadIfFile(BUCKET_URL + "nightly/quorate.backup")))
+        .hasBinaryContent(content);
+    assertThat(BucketFiles.downloadIfFile(BUCKET_URL + "nightly"))
+        .isEqualTo(BUCKET_URL + "nightly");
+  }
+
   @Test
   void uploadsWithoutChunkedSigning() throws Exception {
     var bodies = new LinkedBlockingQueue<String>();

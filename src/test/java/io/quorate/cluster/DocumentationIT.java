@@ -79,7 +79,11 @@ class DocumentationIT {
   static Stream<Path> pages() throws IOException {
     String names = "(" + System.getProperty("quorate.pages", ".*").replace(',', '|') + ")[.]md";
     try (Stream<Path> guides = Files.list(Path.of("docs/using"))) {
-      return Stream.concat(Stream.of(Path.of("README.md")), guides.sorted().toList().stream())
+      return Stream.of(
+              Stream.of(Path.of("README.md")),
+              guides.sorted().toList().stream(),
+              Stream.of(Path.of("docs/operating/recovery.md")))
+          .flatMap(pages -> pages)
           .filter(page -> page.getFileName().toString().matches(names))
           .filter(page -> CONSOLE_BLOCK.matcher(readFile(page)).find());
     }

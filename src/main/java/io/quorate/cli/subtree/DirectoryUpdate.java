@@ -21,7 +21,9 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -221,11 +223,15 @@ public final class DirectoryUpdate {
   }
 
   private Result commit() throws IOException {
+    Set<String> ephemeral =
+        wanted.keySet().stream()
+            .filter(name -> Objects.requireNonNull(wanted.get(name)).isEphemeral())
+            .collect(Collectors.toSet());
     var changed = new HashSet<>(stagedByTarget.keySet());
     changed.addAll(obsolete);
     changed.addAll(newDirectories);
     if (!changed.isEmpty()) {
-      manifest.beginUpdate(wanted.keySet());
+      manifest.beginUpdate(wanted.keySet(), ephemeral);
     }
     int deletedCount = (int) obsolete.stream().filter(Files::isRegularFile).count();
     for (Path file : obsolete.descendingSet()) {
@@ -249,7 +255,7 @@ public final class DirectoryUpdate {
             .toList()) {
       DirectorySync.force(parent);
     }
-    manifest.finishUpdate(wanted.keySet());
+    manifest.finishUpdate(wanted.keySet(), ephemeral);
     return new Result(stagedByTarget.size(), deletedCount);
   }
 

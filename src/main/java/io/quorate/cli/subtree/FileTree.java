@@ -76,6 +76,8 @@ public final class FileTree {
    */
   private final List<Path> ancestors = new ArrayList<>();
 
+  private final Set<Path> ephemeralFiles = new HashSet<>();
+  private final List<String> ephemeral = new ArrayList<>();
   private int fileCount;
 
   private FileTree(Set<String> spellings, boolean includesHidden, SubtreeRecords records) {
@@ -102,6 +104,13 @@ public final class FileTree {
       SubtreeRecords records)
       throws IOException {
     var tree = new FileTree(spellings, includesHidden, records);
+    if (Files.isDirectory(directory)) {
+      for (Path above = directory.toRealPath().getParent();
+          above != null;
+          above = above.getParent()) {
+        tree.ephemeralFiles.addAll(PullManifest.ephemeralFiles(above));
+      }
+    }
     tree.add(directory, path);
     return tree;
   }
@@ -125,6 +134,11 @@ public final class FileTree {
 
   public int fileCount() {
     return fileCount;
+  }
+
+  /** Returns the znode paths of the files that {@code pull} wrote for ephemeral znodes. */
+  public List<String> ephemeral() {
+    return ephemeral;
   }
 
   /** Returns the znode paths of the ignored editor and OS files. */
@@ -190,6 +204,7 @@ public final class FileTree {
     try (Stream<Path> entries = Files.list(directory)) {
       files = entries.sorted().toList();
     }
+    ephemeralFiles.addAll(PullManifest.ephemeralFiles(real));
     var included = new LinkedHashMap<Path, String>();
     Path valueFile = null;
     for (Path file : files) {
@@ -200,6 +215,9 @@ public final class FileTree {
       } else if (IGNORED_NAMES.matcher(name).matches()) {
         skip(child);
         ignored.add(child);
+      } else if (ephemeralFiles.contains(real.resolve(file.getFileName()))) {
+        skip(child);
+        ephemeral.add(child);
       } else if (isSkippedAsHidden(name)) {
         skip(child);
         hidden.put(child, RESERVED_NAMES.matcher(name).matches());

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -32,6 +33,7 @@ public final class PullManifest implements Closeable {
   /** The subdirectory for the manifest and staged files. {@link FileTree} skips it. */
   static final String NAME = ".quorate";
 
+  private static final String FILE_NAME = "manifest.json";
   private static final String MODE = "unix:mode";
   private static final int PERMISSION_BITS = 07777;
   private static final int SHARED_WRITE = 0022;
@@ -44,6 +46,7 @@ public final class PullManifest implements Closeable {
   private final String root;
   private final LockedFile lock;
   private final Set<String> names = new TreeSet<>();
+  private final Set<String> ephemeralNames = new TreeSet<>();
   private boolean isReloadPending;
 
   /** The mode of the manifest and the lock; empty if they stay private. */
@@ -57,7 +60,7 @@ public final class PullManifest implements Closeable {
     this.root = root;
     directory = Files.createDirectories(target).toRealPath();
     home = directory.resolve(NAME);
-    file = home.resolve("manifest.json");
+    file = home.resolve(FILE_NAME);
     staging = home.resolve("staging");
     ensureHome();
     lock =
@@ -124,13 +127,9 @@ public final class PullManifest implements Closeable {
     if (Files.notExists(file)) {
       return;
     }
-    JsonNode document;
-    try {
-      document = CliJson.MAPPER.readTree(Files.readAllBytes(file));
-      document.required("names").forEach(name -> names.add(name.asString()));
-    } catch (JacksonException e) {
-      throw CliException.failed(file + " is damaged; delete it, and any obsolete files");
-    }
+    JsonNode document = read(file);
+    document.path("names").forEach(name -> names.add(name.asString()));
+    document.path("ephemeral").forEach(name -> ephemeralNames.add(name.asString()));
     isReloadPending = document.path("reloadPending").asBoolean(true);
     String source = document.path("path").asString("");
     if (!source.equals(root)) {
@@ -138,6 +137,28 @@ public final class PullManifest implements Closeable {
           "%s has the files of %s; use another directory, or delete %s"
               .formatted(directory, source, home));
     }
+  }
+
+  private static JsonNode read(Path file) throws IOException {
+    try {
+      JsonNode document = CliJson.MAPPER.readTree(Files.readAllBytes(file));
+      document.required("names").forEach(JsonNode::asString);
+      return document;
+    } catch (JacksonException e) {
+      throw CliException.failed(file + " is damaged; delete it, and any obsolete files");
+    }
+  }
+
+  /** Returns the files that a pull into {@code directory} has written for ephemeral znodes. */
+  static List<Path> ephemeralFiles(Path directory) throws IOException {
+    Path manifest = directory.resolve(NAME).resolve(FILE_NAME);
+    return Files.isReadable(manifest)
+        ? read(manifest)
+            .path("ephemeral")
+            .valueStream()
+            .map(name -> directory.resolve(name.asString("")))
+            .toList()
+        : List.of();
   }
 
   /** Returns the real path of the directory. */
@@ -173,14 +194,17 @@ public final class PullManifest implements Closeable {
   }
 
   /** Must precede the first change, so that a crash loses neither a name nor the reload. */
-  void beginUpdate(Set<String> newNames) throws IOException {
+  void beginUpdate(Set<String> newNames, Set<String> ephemeral) throws IOException {
+    ephemeralNames.addAll(ephemeral);
     names.addAll(newNames);
     isReloadPending = true;
     save();
   }
 
-  void finishUpdate(Set<String> newNames) throws IOException {
-    if (names.retainAll(newNames)) {
+  void finishUpdate(Set<String> newNames, Set<String> ephemeral) throws IOException {
+    if (names.retainAll(newNames) || !ephemeralNames.equals(ephemeral)) {
+      ephemeralNames.clear();
+      ephemeralNames.addAll(ephemeral);
       save();
     }
   }
@@ -195,7 +219,16 @@ public final class PullManifest implements Closeable {
   }
 
   private void save() throws IOException {
-    var document = Map.of("path", root, "names", names, "reloadPending", isReloadPending);
+    var document =
+        Map.of(
+            "path",
+            root,
+            "names",
+            names,
+            "ephemeral",
+            ephemeralNames,
+            "reloadPending",
+            isReloadPending);
     Path temp = home.resolve("manifest.tmp");
     AtomicFiles.replace(
         file,

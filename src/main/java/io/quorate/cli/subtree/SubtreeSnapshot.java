@@ -30,13 +30,14 @@ public record SubtreeSnapshot(Entry root, List<Entry> entries) {
    * @param kind based on the children that the snapshot includes
    * @param isPrivate whether the value is a secret, or not everyone may read it
    */
-  public record Entry(String path, String name, byte[] data, Kind kind, boolean isPrivate) {
+  public record Entry(
+      String path, String name, byte[] data, Kind kind, boolean isPrivate, boolean isEphemeral) {
     public boolean isFolder() {
       return kind != Kind.VALUE;
     }
 
     Entry as(Kind other) {
-      return new Entry(path, name, data, other, isPrivate);
+      return new Entry(path, name, data, other, isPrivate, isEphemeral);
     }
   }
 
@@ -94,7 +95,8 @@ public record SubtreeSnapshot(Entry root, List<Entry> entries) {
     Set<String> secrets = Secrets.match(client, znodes.stream().map(RemoteZnode::path).toList());
     Predicate<RemoteZnode> isPrivate =
         znode -> secrets.contains(znode.path()) || znode.isRestricted();
-    var rootEntry = new Entry(root, "", valueOf(top), Kind.FOLDER, isPrivate.test(top));
+    var rootEntry =
+        new Entry(root, "", valueOf(top), Kind.FOLDER, isPrivate.test(top), top.isEphemeral());
     znodes.removeFirst();
     var entries = new ArrayList<Entry>();
     for (RemoteZnode znode : znodes) {
@@ -105,7 +107,8 @@ public record SubtreeSnapshot(Entry root, List<Entry> entries) {
       boolean isEmptyFolder =
           valueOf(znode).length == 0 && RemoteZnode.isFolderType(znode.contentType());
       Kind kind = parents.contains(path) || isEmptyFolder ? Kind.FOLDER : leaf;
-      entries.add(new Entry(path, name, valueOf(znode), kind, isPrivate.test(znode)));
+      entries.add(
+          new Entry(path, name, valueOf(znode), kind, isPrivate.test(znode), znode.isEphemeral()));
     }
     return new SubtreeSnapshot(rootEntry, List.copyOf(entries));
   }

@@ -7,16 +7,17 @@ import io.quorate.cli.client.CliException;
 import io.quorate.cli.client.CliJson;
 import io.quorate.cli.client.RemoteZnode;
 import io.quorate.state.tree.FolderType;
+import io.quorate.state.tree.TransactionBatches;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.databind.JsonNode;
@@ -27,10 +28,6 @@ import tools.jackson.databind.node.ObjectNode;
  * modified its znodes since they were planned. Not thread-safe.
  */
 public final class TransactionBuilder {
-  /** Limits on operations and bytes per batch: 1/2 of what a cluster accepts by default. */
-  private static final int MAX_BATCH_OPERATIONS = 5_000;
-
-  private static final int MAX_BATCH_BYTES = 2 << 20;
 
   private static final ObjectNode RECURSIVE =
       CliJson.MAPPER.createObjectNode().put("recursive", true);
@@ -70,8 +67,13 @@ public final class TransactionBuilder {
     }
   }
 
-  /** The failure of a dry run. */
-  public record Rejection(CliException error, boolean isDenial) {}
+  /**
+   * The result of a dry run.
+   *
+   * @param error null if the transaction would be applied
+   * @param usage what this and the earlier batches add to the quotas, for the next dry run
+   */
+  public record Prediction(@Nullable CliException error, boolean isDenial, String usage) {}
 
   private final String route;
   private final Function<String, byte[]> values;
@@ -133,31 +135,7 @@ public final class TransactionBuilder {
   }
 
   private List<List<Step>> split(List<Step> all) {
-    var parts = new ArrayList<List<Step>>();
-    int partStart = 0;
-    int groupStart = 0;
-    long partBytes = 0;
-    long groupBytes = 0;
-    for (int i = 0; i < all.size(); i++) {
-      groupBytes += sizeBytes(all.get(i));
-      if (all.get(i).joinsNext && i + 1 < all.size()) {
-        continue;
-      }
-      boolean fits =
-          i - partStart < MAX_BATCH_OPERATIONS && partBytes + groupBytes <= MAX_BATCH_BYTES;
-      if (!fits && groupStart > partStart) {
-        parts.add(all.subList(partStart, groupStart));
-        partStart = groupStart;
-        partBytes = 0;
-      }
-      partBytes += groupBytes;
-      groupBytes = 0;
-      groupStart = i + 1;
-    }
-    if (partStart < all.size()) {
-      parts.add(all.subList(partStart, all.size()));
-    }
-    return parts;
+    return TransactionBatches.split(all, this::sizeBytes, (step, next) -> step.joinsNext);
   }
 
   private int sizeBytes(Step step) {
@@ -210,34 +188,38 @@ public final class TransactionBuilder {
    */
   public String commit(CliClient client) {
     var sent = new ArrayList<>(steps);
-    return requireSuccess(send(client, sent, false), sent).path("zxid").asString("");
+    return requireSuccess(send(client, sent, null), sent).path("zxid").asString("");
   }
 
   /**
    * Lets a member predict the result of the transaction.
    *
-   * @return empty if the transaction would be applied
+   * @param usage that of the previous batch's prediction; empty for the first batch
    */
-  public Optional<Rejection> dryRun(CliClient client) {
+  public Prediction dryRun(CliClient client, String usage) {
     var sent = new ArrayList<>(prelude);
     sent.addAll(steps);
-    Response response = send(client, sent, true);
+    Response response = send(client, sent, usage);
     try {
       requireSuccess(response, sent);
-      return Optional.empty();
+      return new Prediction(null, false, response.json().path("usage").asString(""));
     } catch (CliException e) {
       boolean isDenial =
           response.raw().error().filter(error -> error.code().equals("NOAUTH")).isPresent();
-      return Optional.of(new Rejection(e, isDenial));
+      return new Prediction(e, isDenial, usage);
     }
   }
 
-  /** Removes from {@code sent} the deletes whose failure does not concern the transaction. */
-  private Response send(CliClient client, List<Step> sent, boolean isDryRun) {
+  /**
+   * Removes from {@code sent} the deletes whose failure does not concern the transaction.
+   *
+   * @param usage null unless this is a dry run
+   */
+  private Response send(CliClient client, List<Step> sent, @Nullable String usage) {
     Response response;
     do {
-      response = sendOnce(client, sent, isDryRun);
-    } while (removeDispensableDeletes(response, sent, isDryRun));
+      response = sendOnce(client, sent, usage);
+    } while (removeDispensableDeletes(response, sent, usage != null));
     return response;
   }
 
@@ -263,15 +245,18 @@ public final class TransactionBuilder {
     return RemoteZnode.parentPath(first).equals(RemoteZnode.parentPath(second));
   }
 
-  private Response sendOnce(CliClient client, List<Step> sent, boolean isDryRun) {
+  private Response sendOnce(CliClient client, List<Step> sent, @Nullable String usage) {
     var conditions = new ArrayList<>(versionConditions);
     steps.stream()
         .filter(step -> !step.etag.isEmpty())
         .map(Step::condition)
         .forEach(conditions::add);
     var body = new LinkedHashMap<String, Object>();
-    if (isDryRun) {
+    if (usage != null) {
       body.put("dryRun", true);
+    }
+    if (usage != null && !usage.isEmpty()) {
+      body.put("usage", usage);
     }
     body.put("if", conditions);
     body.put("then", sent.stream().map(this::operationOf).toList());

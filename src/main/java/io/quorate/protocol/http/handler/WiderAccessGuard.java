@@ -353,7 +353,8 @@ public final class WiderAccessGuard {
         });
   }
 
-  private static Optional<State> predict(WriteOptions options, State state, Command command) {
+  /** Returns the state after {@code command}; empty if apply would reject it. */
+  public static Optional<State> predict(WriteOptions options, State state, Command command) {
     Submission keyed = options.submission(command);
     return Predictions.run(
         command,

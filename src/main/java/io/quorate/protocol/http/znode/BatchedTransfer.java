@@ -23,12 +23,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * One request of a restore in several transactions. It checks all that remain, and applies the
- * first of them. The client repeats the request, which is planned anew, so the member keeps nothing
- * in between. Immutable.
+ * One request of a restore or a copy in several transactions. It checks all that remain, and
+ * applies the first of them. The client repeats the request, which is planned anew, so the member
+ * keeps nothing in between. Immutable.
  *
  * <p>A batch is conditional on its least recently written znode, or on its creates, so a paused
  * member cannot repeat it after another run. A stale batch of mostly creates still applies if all
@@ -43,7 +45,10 @@ final class BatchedTransfer {
   private final WiderAccessGuard accessGuard;
   private final RequestTarget target;
   private final WriteOptions options;
-  private final RestoreResumeCheck resumeCheck;
+
+  /** Null for a copy, which cannot be resumed and so applies all batches in one request. */
+  private final @Nullable RestoreResumeCheck resumeCheck;
+
   private final Transfer whole;
   private final List<Transfer> batches;
 
@@ -55,7 +60,7 @@ final class BatchedTransfer {
       WiderAccessGuard accessGuard,
       RequestTarget target,
       WriteOptions options,
-      RestoreResumeCheck resumeCheck,
+      @Nullable RestoreResumeCheck resumeCheck,
       Transfer whole) {
     this.submitter = submitter;
     this.accessGuard = accessGuard;
@@ -64,8 +69,13 @@ final class BatchedTransfer {
     this.options = options.withKey(null);
     this.resumeCheck = resumeCheck;
     this.whole = whole;
+    List<Command.Op> operations = whole.change().operations();
+    Set<ZPath> queues =
+        resumeCheck == null
+            ? Set.of()
+            : RestoreBatches.recreatedQueues(operations, whole.change().root());
     this.batches =
-        RestoreBatches.split(whole.change().operations(), whole.change().root()).stream()
+        RestoreBatches.split(operations, queues).stream()
             .map(batch -> partOf(whole, batch))
             .toList();
   }
@@ -121,7 +131,9 @@ final class BatchedTransfer {
     GainReport gains = check(this::requireApplicable).orElseThrow();
     // A new plan would return the items that consumers have finished since.
     int share =
-        refillsQueue() ? batches.size() : Math.ceilDiv(batches.size(), APPLIED_SHARE_DIVISOR);
+        resumeCheck == null || refillsQueue()
+            ? batches.size()
+            : Math.ceilDiv(batches.size(), APPLIED_SHARE_DIVISOR);
     var results = new ArrayList<WriteResult>();
     try {
       for (Transfer batch : batches.subList(0, share)) {
@@ -167,7 +179,7 @@ final class BatchedTransfer {
   private Optional<GainReport> check(BiConsumer<State, Command> validator) {
     Optional<CheckedBatches> checked =
         accessGuard.checkInBatches(target, options, whole, batches, validator);
-    if (checked.isPresent() && batches.size() > 1) {
+    if (resumeCheck != null && checked.isPresent() && batches.size() > 1) {
       resumeCheck.requireResumable(whole.state(), checked.get().states());
     }
     return checked.map(CheckedBatches::gains);

@@ -1,5 +1,6 @@
 package io.quorate.protocol.http.znode;
 
+import io.quorate.protocol.http.access.ClearanceGuard;
 import io.quorate.protocol.http.access.DefaultAcls;
 import io.quorate.protocol.http.access.HttpAuthenticator;
 import io.quorate.protocol.http.connection.ApiRequest;
@@ -8,6 +9,7 @@ import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.IdempotencyKeys;
 import io.quorate.protocol.http.exchange.Json;
 import io.quorate.protocol.http.exchange.JsonRecords;
+import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.RequestTarget;
 import io.quorate.protocol.http.exchange.Response;
 import io.quorate.protocol.http.handler.BodyReader;
@@ -19,9 +21,11 @@ import io.quorate.protocol.http.handler.WiderAccessGuard;
 import io.quorate.protocol.http.handler.WiderAccessGuard.Transfer;
 import io.quorate.protocol.http.handler.WiderAccessGuard.Transferred;
 import io.quorate.protocol.http.znode.ZnodeSchemas.CopyAnswer;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.Clock;
 import io.quorate.server.WriteResult;
 import io.quorate.server.access.GainReport;
+import io.quorate.server.history.PinnedStates;
 import io.quorate.state.Command;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
@@ -29,7 +33,7 @@ import io.quorate.state.tree.ZPath;
 import org.jspecify.annotations.Nullable;
 import org.springframework.stereotype.Controller;
 
-/** Serves {@code POST /copy}: copies or moves a subtree in one transaction. */
+/** Serves {@code POST /copy}: copies a subtree, also as it was, or moves it. */
 @Controller
 class CopyController implements CopyApi {
   private static final String NOT_APPLIED = "nothing was copied or moved";
@@ -40,6 +44,7 @@ class CopyController implements CopyApi {
   private final CommandSubmitter submitter;
   private final WiderAccessGuard accessGuard;
   private final DefaultAcls defaultAcls;
+  private final PinnedStates pinnedStates;
   private final Clock clock;
 
   CopyController(
@@ -49,6 +54,7 @@ class CopyController implements CopyApi {
       CommandSubmitter submitter,
       WiderAccessGuard accessGuard,
       DefaultAcls defaultAcls,
+      PinnedStates pinnedStates,
       Clock clock) {
     this.httpAuthenticator = httpAuthenticator;
     this.bodyReader = bodyReader;
@@ -56,6 +62,7 @@ class CopyController implements CopyApi {
     this.submitter = submitter;
     this.accessGuard = accessGuard;
     this.defaultAcls = defaultAcls;
+    this.pinnedStates = pinnedStates;
     this.clock = clock;
   }
 
@@ -68,6 +75,9 @@ class CopyController implements CopyApi {
     ZPath to = ZPath.of(copy.to());
     boolean isMove = copy.move();
     boolean isDryRun = copy.dryRun();
+    if (isMove && (copy.at() != null || copy.inBatches())) {
+      throw Problem.badArguments("\"at\" and \"inBatches\" apply only to a copy, not to a move");
+    }
     HttpCaller caller = httpAuthenticator.authenticate(request);
     State state = stateReader.linearizableState();
     if (!isDryRun && IdempotencyKeys.isRetry(request, target, body, caller, state)) {
@@ -83,7 +93,9 @@ class CopyController implements CopyApi {
         (acl, lifetime) ->
             defaultAcls.parentsOf(
                 defaultAcls.parents(true, caller), acl, lifetime, Command.Naming.EXACT);
-    var planner = new CopyPlanner(state, from, to, caller, parents, clock.wallMs());
+    var mode = copy.inBatches() ? RestorePlan.Mode.IN_BATCHES : RestorePlan.Mode.ATOMIC;
+    CallerView source = sourceOf(copy.at(), from, state, caller);
+    var planner = new CopyPlanner(source, from, to, mode, caller, parents, clock.wallMs());
     String etag = planner.etag();
     PreviewGuard.of(request, target).require(etag, NOT_APPLIED);
     var transfer =
@@ -92,6 +104,17 @@ class CopyController implements CopyApi {
             isMove ? planner.move() : planner.copy(),
             "set a policy at the destination first");
     WriteOptions options = submitter.writeOptions(request, target, body);
+    if (copy.inBatches()) {
+      var batches =
+          new BatchedTransfer(
+              submitter, accessGuard, target, options, /* resumeCheck= */ null, transfer);
+      return isDryRun
+          ? Response.of(200)
+              .zxid(state.zxid())
+              .etag(etag)
+              .json(document(planner, state, caller, batches.dryRun(request), null))
+          : apply(batches, planner, caller);
+    }
     if (isDryRun) {
       SubtreeTransaction.requireApplied(
           submitter.dryRun(request, state, transfer.command()), SubtreeTransaction.DRY_RUN_FAILED);
@@ -114,6 +137,32 @@ class CopyController implements CopyApi {
     }
     return Response.of(200, result)
         .json(document(planner, state, caller, copied.gains(), Json.hex(result.zxid())));
+  }
+
+  private CallerView sourceOf(@Nullable String at, ZPath from, State state, HttpCaller caller) {
+    ClearanceGuard.requireVisible(state, caller, from);
+    CallerView latest = caller.view(state);
+    return at == null
+        ? latest
+        : ReadViews.at(
+            RestoreController.resolveZxid(at, state, from),
+            latest,
+            pinnedStates,
+            from,
+            ReadViews.Extent.SUBTREE);
+  }
+
+  private static Response apply(BatchedTransfer batches, CopyPlanner planner, HttpCaller caller) {
+    BatchedTransfer.Applied applied = batches.apply();
+    WriteResult last = applied.results().getLast();
+    if (applied.remainingCount() > 0) {
+      String detail =
+          "the copy stopped after %d of %d transactions; delete %s, and repeat it"
+              .formatted(applied.results().size(), batches.batchCount(), planner.to());
+      throw new Problem(409, "CONFLICT", detail).markCommitted(last).markAppliedEarlier();
+    }
+    return Response.of(200, last)
+        .json(document(planner, last.state(), caller, applied.gains(), Json.hex(last.zxid())));
   }
 
   private static CopyAnswer document(

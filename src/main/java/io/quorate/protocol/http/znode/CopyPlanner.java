@@ -1,10 +1,10 @@
 package io.quorate.protocol.http.znode;
 
-import io.quorate.protocol.http.access.ClearanceGuard;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
 import io.quorate.protocol.http.exchange.Problems;
 import io.quorate.protocol.http.exchange.RequestWork;
+import io.quorate.security.auth.CallerView;
 import io.quorate.server.access.AccessChange;
 import io.quorate.server.access.AccessChange.Origin;
 import io.quorate.state.Command;
@@ -15,15 +15,18 @@ import io.quorate.state.Readers;
 import io.quorate.state.RecipeZnodes;
 import io.quorate.state.State;
 import io.quorate.state.apply.AclInheritance;
+import io.quorate.state.history.EventPosition;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Lifetime;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
+import io.quorate.state.tree.ZnodeTree;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Plans the operations that copy or move a subtree. Not thread-safe. */
 final class CopyPlanner {
@@ -40,6 +43,8 @@ final class CopyPlanner {
   private final ZPath from;
   private final ZPath to;
   private final long nowMs;
+  private final CallerView source;
+  private final RestorePlan.Mode mode;
 
   /** What the copy of an open znode gets. */
   private final Acl aclForOpen;
@@ -74,11 +79,21 @@ final class CopyPlanner {
   /**
    * Walks the source subtree and plans its copy.
    *
+   * @param source the latest state or an earlier one
    * @throws Problem if {@code caller} may not read the whole subtree, or it is too large for one
    *     transaction
    */
   CopyPlanner(
-      State state, ZPath from, ZPath to, HttpCaller caller, ParentsChoice parents, long nowMs) {
+      CallerView source,
+      ZPath from,
+      ZPath to,
+      RestorePlan.Mode mode,
+      HttpCaller caller,
+      ParentsChoice parents,
+      long nowMs) {
+    State state = source.state();
+    this.source = source;
+    this.mode = mode;
     this.from = from;
     this.to = to;
     this.nowMs = nowMs;
@@ -90,30 +105,38 @@ final class CopyPlanner {
     if (from.isWithin(SYSTEM_PATH) || to.isWithin(SYSTEM_PATH)) {
       throw Problem.badArguments(SYSTEM_PATH + " cannot be the source or destination of a copy");
     }
-    ClearanceGuard.requireVisible(state, caller, from);
-    Znode root = state.tree().find(from);
+    ZnodeTree tree = source.unfilteredTree();
+    Znode root = tree.find(from);
     if (root == null) {
-      throw Problems.noNode(from).atZxid(state.zxid());
+      throw Problems.noNode(from).atZxid(source.zxid());
     }
     // Between equally private folders, an open znode is public on purpose.
     Acl destination = AclInheritance.predict(state, List.of(), to.parent());
-    Acl source = AclInheritance.predict(state, List.of(), from.parent());
-    aclForOpen = destination.equals(source) ? Acl.OPEN : destination;
+    Acl origin =
+        isPast()
+            ? Optional.ofNullable(tree.find(from.parent())).map(Znode::acl).orElse(Acl.OPEN)
+            : AclInheritance.predict(state, List.of(), from.parent());
+    aclForOpen = destination.equals(origin) ? Acl.OPEN : destination;
     add(state, caller, from, root, parents);
-    state
-        .tree()
-        .forEachBelow(
-            from,
-            null,
-            (path, node) -> {
-              add(state, caller, path, node, (acl, lifetime) -> Command.Parents.REQUIRED);
-              return true;
-            });
+    tree.forEachBelow(
+        from,
+        null,
+        (path, node) -> {
+          add(state, caller, path, node, (acl, lifetime) -> Command.Parents.REQUIRED);
+          return true;
+        });
+    if (mode == RestorePlan.Mode.IN_BATCHES) {
+      planner.sortDepthFirst();
+    }
     copyOperations = planner.plan().operations();
   }
 
+  private boolean isPast() {
+    return source.zxid() < source.state().zxid();
+  }
+
   private void add(State state, HttpCaller caller, ZPath path, Znode node, ParentsChoice parents) {
-    if (!caller.view(state).mayRead(path, node)) {
+    if (!source.mayRead(path, node)) {
       // Omit the znode's path: its name may be as confidential as its data.
       throw Problems.noAuth("not allowed to read all znodes below " + from, caller)
           .atZxid(state.zxid());
@@ -124,20 +147,17 @@ final class CopyPlanner {
       return;
     }
     bytes += node.data().map(data -> (long) data.size()).orElse(0L);
-    Acl original = state.effectiveAcl(path, node); // the copy of an item may be outside any queue
+    // The copy of an item may be outside any queue.
+    Acl original = RecipeZnodes.effectiveAcl(source.unfilteredTree(), path, node, state.level());
     Acl acl = original.equals(Acl.OPEN) ? aclForOpen : original;
     aclChars += acl == Acl.OPEN ? 0 : acl.chars();
-    if (bytes + aclChars > MAX_BYTES) {
-      throw Problem.tooLarge(
-          "the subtree has more than "
-              + (MAX_BYTES >> 20)
-              + " MB of data and ACLs; copy smaller subtrees separately",
-          MAX_BYTES);
+    if (mode == RestorePlan.Mode.ATOMIC && bytes + aclChars > MAX_BYTES) {
+      throw tooLarge((MAX_BYTES >> 20) + " MB of data and ACLs", MAX_BYTES);
     }
-    if (planner.differenceCount() == MAX_ZNODES) {
-      throw Problem.tooLarge(
-          "the subtree has more than " + MAX_ZNODES + " znodes; copy smaller subtrees separately",
-          MAX_ZNODES);
+    int maxZnodes =
+        mode == RestorePlan.Mode.ATOMIC ? MAX_ZNODES : RestorePlan.MAX_CHANGES_IN_BATCHES;
+    if (planner.differenceCount() == maxZnodes) {
+      throw tooLarge(maxZnodes + " znodes", maxZnodes);
     }
     ZPath copy = ZPath.of(to + path.toString().substring(from.toString().length()));
     RequestWork.reserve(ZNODE_BYTES + 2L * (path.toString().length() + copy.toString().length()));
@@ -145,15 +165,26 @@ final class CopyPlanner {
     planner.add(
         ZnodeDifference.toCreate(
             copy, node.withAcl(acl).withLifetime(lifetime), parents.of(acl, lifetime)));
-    origins.put(
-        copy,
-        new Origin(Readers.ofCurrent(state, path, node), state.rules().isSecret(path), false));
+    Readers readers =
+        isPast()
+            ? Readers.ofRetained(
+                state, state.history(), path, node, EventPosition.after(source.zxid()))
+            : Readers.ofCurrent(state, path, node);
+    origins.put(copy, new Origin(readers, state.rules().isSecret(path), false));
     copyPaths.put(path, copy);
     if (!ItemQueue.isItem(path) && !RecipeZnodes.isRecipeContainer(node)) {
       stablePaths.add(path.toString());
     }
     deletions.add(
         new Command.Delete(path, new Precondition.OneOf(List.of(Precondition.Etags.copied(node)))));
+  }
+
+  private Problem tooLarge(String amount, long limit) {
+    String batches =
+        mode == RestorePlan.Mode.ATOMIC ? ", or for a copy send \"inBatches\":true" : "";
+    return Problem.tooLarge(
+        "the subtree has more than " + amount + "; copy smaller subtrees separately" + batches,
+        limit);
   }
 
   AccessChange.OfZnodes copy() {

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The existing queues, counters, locks, barriers and groups strictly below the root of a restore.
+ * The existing queues, counters, locks, barriers and groups strictly below the root of a transfer.
  * Rolling one back would lose or repeat work. A client's values in or below a recipe's znode are
  * not part of the recipe. The items of a queue that was reaped after its consumers drained it are
  * finished work too, and a ShedLock lock is left alone even if it is missing now. Not thread-safe.
@@ -40,6 +40,9 @@ final class LiveRecipes {
   private final State current;
   private final ZPath root;
 
+  /** False for an import or an apply, which create the recipes that do not exist. */
+  private final boolean sparesDeleted;
+
   /** Avoids examining a queue again for each of its items. */
   private final Map<ZPath, Boolean> isQueueByPath = new HashMap<>();
 
@@ -47,6 +50,11 @@ final class LiveRecipes {
   private @Nullable Map<ZPath, Boolean> hadItemsWhenDeleted;
 
   LiveRecipes(CallerView target, ZPath root) {
+    this(target, root, true);
+  }
+
+  private LiveRecipes(CallerView target, ZPath root, boolean sparesDeleted) {
+    this.sparesDeleted = sparesDeleted;
     this.past = target.unfilteredTree();
     this.pastZxid = target.zxid();
     this.current = target.state();
@@ -54,16 +62,27 @@ final class LiveRecipes {
   }
 
   /**
-   * Any queue of the records that no longer exists may have been drained, and is left alone with
-   * its descendants.
+   * @param isRestore if so, any queue of the records that no longer exists may have been drained,
+   *     and is left alone with its descendants
    */
-  static LiveRecipes ofRecords(ZnodeTree records, CallerView current, ZPath root) {
-    return new LiveRecipes(current.at(records, NO_ZXID), root);
+  static LiveRecipes ofRecords(
+      ZnodeTree records, CallerView current, ZPath root, boolean isRestore) {
+    return new LiveRecipes(current.at(records, NO_ZXID), root, isRestore);
+  }
+
+  /** Whether the queue of the item at {@code path} has it neither ready nor leased. */
+  boolean isMissingItem(ZPath path) {
+    return ItemQueue.isItem(path)
+        && ItemQueue.ITEM_FOLDERS.stream()
+            .allMatch(
+                folder ->
+                    current.find(path.parent().parent().child(folder).child(path.name())) == null);
   }
 
   /** Whether {@code path} is a queue of the records that no longer exists. */
   boolean isDeletedQueue(ZPath path) {
-    return pastZxid == NO_ZXID
+    return sparesDeleted
+        && pastZxid == NO_ZXID
         && current.find(path) == null
         && past.find(path) instanceof Znode old
         && isQueue(past, path, old);
@@ -86,7 +105,7 @@ final class LiveRecipes {
         return Optional.of(child.parent());
       }
     }
-    if (ItemQueue.isItem(path) && wasDrained(path.parent().parent())) {
+    if (sparesDeleted && ItemQueue.isItem(path) && wasDrained(path.parent().parent())) {
       return Optional.of(path.parent().parent());
     }
     return isRecipeZnode(path) ? Optional.of(path) : Optional.empty();
@@ -95,7 +114,9 @@ final class LiveRecipes {
   private boolean isRecipeZnode(ZPath path) {
     Znode node = current.find(path);
     boolean isCounter = node != null && RecipeZnodes.isCounter(node);
-    if (isCounter || isShedLock(path, node == null ? past.find(path) : node)) {
+    boolean isShedLock =
+        (node != null || sparesDeleted) && isShedLock(path, node == null ? past.find(path) : node);
+    if (isCounter || isShedLock) {
       return true;
     }
     if (node == null || node.isEphemeral() || hasValue(current.tree(), path, node)) {
@@ -121,6 +142,7 @@ final class LiveRecipes {
     }
     return isQueue(current.tree(), path, node)
         || (past.find(path) instanceof Znode old
+            && (sparesDeleted || node.childCreations() > 0)
             && (pastZxid == NO_ZXID || old.czxid() == node.czxid())
             && isQueue(past, path, old));
   }

@@ -152,8 +152,17 @@ interface PlanApi {
   record SkippedZnode(
       String path,
       @Schema(
-              allowableValues = {"in-use", "hidden", "excluded", "deleted-queue"},
+              allowableValues = {
+                "in-use",
+                "hidden",
+                "excluded",
+                "deleted-queue",
+                "recipe",
+                "incomplete-queue"
+              },
               description =
-                  "excluded is the existing znode of a record with skip. Drop the steps of later requests below a deleted-queue.")
-          String reason) {}
+                  "excluded is the existing znode of a record with skip. Drop the steps of later requests below a deleted-queue."
+                      + " An import or an apply names a recipe that differs from its records, and an incomplete-queue that lacks an item.")
+          String reason,
+      @Schema(description = "The current value of a counter.") @Nullable Long counter) {}
 }

@@ -56,8 +56,8 @@ final class RecordPlanner {
   private final CallerView comparisons;
   private final SubtreePlanner planner;
 
-  /** Null unless the records are restored. */
-  private @Nullable LiveRecipes recipes;
+  private final LiveRecipes recipes;
+  private final boolean isRestore;
 
   private final Map<ZPath, String> skipReasons = new TreeMap<>();
   private final List<String> warnings = new ArrayList<>();
@@ -76,6 +76,8 @@ final class RecordPlanner {
     this.view = view;
     this.comparisons = view.masking(comparisons);
     this.planner = new SubtreePlanner(view);
+    this.isRestore = page.mode() == Mode.RESTORE;
+    this.recipes = LiveRecipes.ofRecords(recordTree(page), view, page.root(), isRestore);
   }
 
   /**
@@ -87,11 +89,8 @@ final class RecordPlanner {
         ClearanceGuard.requireVisible(state, caller, record.path());
       }
     }
-    if (page.mode() == Mode.RESTORE) {
-      if (page.root().isWithin(SYSTEM_PATH)) {
-        throw Problem.badArguments(SYSTEM_PATH + " cannot be restored");
-      }
-      recipes = LiveRecipes.ofRecords(recordTree(), view, page.root());
+    if (isRestore && page.root().isWithin(SYSTEM_PATH)) {
+      throw Problem.badArguments(SYSTEM_PATH + " cannot be restored");
     }
     if (page.next() instanceof ZPath next) {
       planner.expect(next);
@@ -104,9 +103,9 @@ final class RecordPlanner {
         restoreAncestor(record);
       } else if (page.precedes(record.path())) {
         continueCounter(record);
-      } else if (recipes != null) {
-        restore(record, recipes);
-      } else if (!record.fields().skip()) {
+      } else if (isRestore) {
+        restore(record);
+      } else if (!record.fields().skip() && !sparesRecipe(record)) {
         write(record);
       }
     }
@@ -127,7 +126,7 @@ final class RecordPlanner {
       planner.keep(path);
       return true;
     }
-    if (recipes != null) { // otherwise the plan would show whether it belongs to a recipe
+    if (isRestore) { // otherwise the plan would show whether it belongs to a recipe
       requireReadable(path, node);
     }
     boolean isResumed = page.precedes(path);
@@ -179,8 +178,8 @@ final class RecordPlanner {
 
   /** Plans the deletion of a znode without a record, unless it is in use. */
   private void remove(ZPath path, Znode node, ZPath unmatchedRoot) {
-    if (recipes != null) {
-      if (skipsRecipe(path, recipes) || node.isEphemeral()) {
+    if (isRestore) {
+      if (skipsRecipe(path) || node.isEphemeral()) {
         planner.keep(path);
       } else {
         add(ZnodeDifference.toDelete(path, node, Content.of(node) == Content.VALUE));
@@ -194,6 +193,25 @@ final class RecordPlanner {
         add(ZnodeDifference.toDelete(path, node, false));
       }
     }
+  }
+
+  /** Whether a line or a file belongs to an existing recipe, which is named if it differs. */
+  private boolean sparesRecipe(DesiredRecord record) {
+    ZPath path = record.path();
+    ZPath owner = recipes.ownerOf(path).orElse(null);
+    if (owner == null || (owner.equals(path) && view.isDenied(path))) {
+      return false; // an unreadable znode is treated like a value, which cannot be compared either
+    }
+    requireReadable(owner, Objects.requireNonNull(state.find(owner)));
+    if (recipes.isMissingItem(path)) {
+      skipReasons.remove(owner);
+      skip(owner, "incomplete-queue");
+    } else if (record.size() > 0
+        && view.find(path) instanceof Znode current
+        && !hasSameData(record, current)) {
+      skip(owner, "recipe");
+    }
+    return true;
   }
 
   /** Plans a line of an export, or a file. */
@@ -217,7 +235,7 @@ final class RecordPlanner {
   private void create(DesiredRecord record, @Nullable String type, Acl acl) {
     Znode desired = record.toZnode(record.valueInsteadOf(null), type, acl, page.counterOf(record));
     // An implicit parent would not get the ACL that it had.
-    var parents = recipes == null ? Command.Parents.CREATED : Command.Parents.REQUIRED;
+    var parents = isRestore ? Command.Parents.REQUIRED : Command.Parents.CREATED;
     add(ZnodeDifference.toCreate(record.path(), desired, parents));
   }
 
@@ -363,7 +381,7 @@ final class RecordPlanner {
   }
 
   /** Plans a znode of a backup, whose absent attributes are the default ones. */
-  private void restore(DesiredRecord record, LiveRecipes liveRecipes) {
+  private void restore(DesiredRecord record) {
     ZPath path = record.path();
     if (path.isWithin(SYSTEM_PATH)) {
       return;
@@ -373,7 +391,7 @@ final class RecordPlanner {
       requireReadable(path, current);
     }
     boolean isListed = current != null || mayListParent(path);
-    if (isListed && skipsRecipe(path, liveRecipes)) {
+    if (isListed && skipsRecipe(path)) {
       return;
     }
     String type = record.fields().contentType();
@@ -405,18 +423,17 @@ final class RecordPlanner {
     add(ZnodeDifference.toRestore(path, desired, current, selected, view));
   }
 
-  private boolean skipsRecipe(ZPath path, LiveRecipes liveRecipes) {
-    Optional<ZPath> owner = liveRecipes.ownerOf(path);
+  private boolean skipsRecipe(ZPath path) {
+    Optional<ZPath> owner = recipes.ownerOf(path);
     owner
         .filter(recipe -> view.mayAt(Acl.READ, recipe))
         .ifPresent(
-            recipe ->
-                skip(recipe, liveRecipes.isDeletedQueue(recipe) ? "deleted-queue" : "in-use"));
+            recipe -> skip(recipe, recipes.isDeletedQueue(recipe) ? "deleted-queue" : "in-use"));
     return owner.isPresent();
   }
 
   /** Returns the records as a tree, in which their queues can be recognized. */
-  private ZnodeTree recordTree() {
+  private static ZnodeTree recordTree(RecordPage page) {
     var tree = new TreeDraft(ZnodeTree.EMPTY);
     Znode folder = Znode.create(Bytes.EMPTY, null, Acl.OPEN, Lifetime.PERSISTENT, 0, 0);
     tree.load(ZPath.ROOT, folder);
@@ -503,8 +520,19 @@ final class RecordPlanner {
 
   List<SkippedZnode> skipped() {
     return skipReasons.entrySet().stream()
-        .map(entry -> new SkippedZnode(entry.getKey().toString(), entry.getValue()))
+        .map(
+            entry ->
+                new SkippedZnode(
+                    entry.getKey().toString(), entry.getValue(), counterAt(entry.getKey())))
         .toList();
+  }
+
+  private @Nullable Long counterAt(ZPath path) {
+    return view.find(path) instanceof Znode node
+            && RecipeZnodes.isCounter(node)
+            && !view.isMasked(path, node)
+        ? RecipeZnodes.counterValue(node, state.level())
+        : null;
   }
 
   List<String> warnings() {

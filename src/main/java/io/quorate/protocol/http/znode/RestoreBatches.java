@@ -5,6 +5,7 @@ import io.quorate.state.Command;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
+import io.quorate.state.tree.TransactionBatches;
 import io.quorate.state.tree.ZPath;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,42 +22,27 @@ import org.jspecify.annotations.Nullable;
  * grouped by the same rules.
  */
 final class RestoreBatches {
-  private static final int MAX_BATCH_OPERATIONS = 5_000;
-  private static final int MAX_BATCH_BYTES = 2 << 20;
 
   private RestoreBatches() {}
 
   /**
    * @param operations of a plan whose znodes are in depth-first order
-   * @throws Problem 413 if a deleted queue below {@code root} does not fit into one transaction
+   * @param queues those that must not be split
    */
-  static List<List<Command.Op>> split(List<Command.Op> operations, ZPath root) {
-    Set<ZPath> queues = recreatedQueues(operations, root);
-    var batches = new ArrayList<List<Command.Op>>();
-    var batch = new ArrayList<Command.Op>();
-    long bytes = 0;
-    for (Command.Op operation : withCountersAtCreation(operations)) {
-      long size = sizeBytes(operation);
-      boolean isFull = batch.size() >= MAX_BATCH_OPERATIONS || bytes + size > MAX_BATCH_BYTES;
-      if (isFull && !batch.isEmpty() && maySeparate(batch.getLast(), operation, queues)) {
-        batches.add(List.copyOf(batch));
-        batch.clear();
-        bytes = 0;
-      }
-      batch.add(operation);
-      bytes += size;
-    }
-    if (!batch.isEmpty()) {
-      batches.add(List.copyOf(batch));
-    }
-    return batches;
+  static List<List<Command.Op>> split(List<Command.Op> operations, Set<ZPath> queues) {
+    return TransactionBatches.split(
+        withCountersAtCreation(operations),
+        RestoreBatches::sizeBytes,
+        (last, next) -> !maySeparate(last, next, queues));
   }
 
   /**
    * Returns the queues below {@code root} that get items. A part of one would be among the {@link
    * LiveRecipes} of the next plan, which would leave its other items out.
+   *
+   * @throws Problem 413 if such a queue does not fit into one transaction
    */
-  private static Set<ZPath> recreatedQueues(List<Command.Op> operations, ZPath root) {
+  static Set<ZPath> recreatedQueues(List<Command.Op> operations, ZPath root) {
     var itemCounts = new HashMap<ZPath, Integer>();
     for (Command.Op operation : operations) {
       if (operation instanceof Command.Create create && ItemQueue.isItem(create.path())) {

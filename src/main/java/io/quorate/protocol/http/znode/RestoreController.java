@@ -310,7 +310,7 @@ class RestoreController implements RestoreApi {
   }
 
   /** Resolves {@code at} to a zxid: either the zxid itself, or the latest zxid at that time. */
-  private static long resolveZxid(String at, State state, ZPath root) {
+  static long resolveZxid(String at, State state, ZPath root) {
     if (isZxid(at)) {
       return RequestTarget.zxid("at", at);
     }

@@ -119,8 +119,15 @@ class TransactionController implements TransactionApi {
     }
     requireNoLockout(request, target, command);
     if (transaction.dryRun()) {
-      return respond(
-          check(target, writeContext, latest.obtain(), command, origins, document), document, true);
+      State assumed = SeriesUsage.addTo(latest.obtain(), transaction.usage());
+      Evaluation predicted = check(target, writeContext, assumed, command, origins, document);
+      String usage =
+          assumed.quotaUsage().isEmpty()
+              ? null
+              : WiderAccessGuard.predict(writeContext, assumed, command)
+                  .map(after -> SeriesUsage.between(latest.obtain(), after))
+                  .orElse(null);
+      return dryRunResponse(predicted, usage);
     }
     GainReport gains = null;
     if (!isTransfer(target, origins)) {
@@ -129,7 +136,7 @@ class TransactionController implements TransactionApi {
       gains = check(target, writeContext, latest.obtain(), command, origins, document).gains;
     }
     WriteResult result = ReplayedReads.withData(submitter.submit(writeContext, command), caller);
-    return respond(new Evaluation(result, result.duplicate() ? null : gains), document, false);
+    return respond(new Evaluation(result, result.duplicate() ? null : gains), document);
   }
 
   /**
@@ -208,16 +215,23 @@ class TransactionController implements TransactionApi {
     }
   }
 
-  private Response respond(Evaluation evaluation, JsonNode document, boolean isDryRun) {
+  private static Response dryRunResponse(Evaluation evaluation, @Nullable String usage) {
+    WriteResult result = evaluation.result;
+    return Response.of(200)
+        .zxid(result.zxid())
+        .json(
+            new TransactionAnswer(
+                Json.hex(result.zxid()),
+                ((Outcome.MultiResult) result.outcome()).succeeded(),
+                List.of(),
+                evaluation.gains == null ? null : GainSchemas.document(evaluation.gains),
+                usage));
+  }
+
+  private Response respond(Evaluation evaluation, JsonNode document) {
     WriteResult writeResult = evaluation.result;
     Gains gains = evaluation.gains == null ? null : GainSchemas.document(evaluation.gains);
     return switch (writeResult.outcome()) {
-      case Outcome.MultiResult multi when isDryRun ->
-          Response.of(200)
-              .zxid(writeResult.zxid())
-              .json(
-                  new TransactionAnswer(
-                      Json.hex(writeResult.zxid()), multi.succeeded(), List.of(), gains));
       case Outcome.MultiResult multi -> successResponse(writeResult, multi, document, gains);
       case Outcome.MultiRejected failed -> throw failureProblem(writeResult, failed, document);
       default ->
@@ -262,7 +276,8 @@ class TransactionController implements TransactionApi {
           }
         };
     var body =
-        new TransactionAnswer(Json.hex(writeResult.zxid()), multi.succeeded(), results, gains);
+        new TransactionAnswer(
+            Json.hex(writeResult.zxid()), multi.succeeded(), results, gains, /* usage= */ null);
     long dataBytes = dataBytes(multi);
     return dataBytes <= STREAMING_THRESHOLD_BYTES
         ? Response.of(200, writeResult).json(body)

@@ -317,7 +317,11 @@ final class ZnodeSchemas {
       @Schema(
               description =
                   "Applies nothing. The response is the transaction's error, or has no results.")
-          boolean dryRun) {}
+          boolean dryRun,
+      @Schema(
+              description =
+                  "For a dry run that follows others of one change: the usage in the previous response.")
+          String usage) {}
 
   @Schema(
       name = "Operation",
@@ -459,7 +463,11 @@ final class ZnodeSchemas {
       @Schema(
               description =
                   "The clients that gain read access. Only in a dry run, and with allow-wider-access.")
-          @Nullable Gains gains) {}
+          @Nullable Gains gains,
+      @Schema(
+              description =
+                  "Only in a dry run: what it and the earlier ones add to the quotas. Opaque.")
+          @Nullable String usage) {}
 
   @Schema(
       name = "FailedTransaction",
@@ -517,8 +525,16 @@ final class ZnodeSchemas {
               description =
                   "The destination path, which must not exist. Missing parents are created.")
           String to,
+      @Schema(
+              description =
+                  "Copies the subtree as it was at this zxid, or at a time such as 2026-12-01T10:00:00Z.")
+          @Nullable String at,
       boolean move,
       boolean dryRun,
+      @Schema(
+              description =
+                  "Allows several transactions for a copy. After an interruption, delete the destination and repeat it.")
+          boolean inBatches,
       @Schema(description = GainSchemas.REQUEST_FIELD) boolean gains) {}
 
   @Api.Sample(

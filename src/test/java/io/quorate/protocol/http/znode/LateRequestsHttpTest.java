@@ -6,10 +6,12 @@ import static org.awaitility.Awaitility.await;
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.exchange.HttpCaller;
+import io.quorate.security.auth.CallerView;
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
 import io.quorate.state.Outcome;
 import io.quorate.state.Submission;
+import io.quorate.state.tree.Identity;
 import io.quorate.state.tree.ZPath;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -157,9 +159,10 @@ class LateRequestsHttpTest extends ZnodeTestBase {
     http().put("/znodes/source", "value");
     var planner =
         new CopyPlanner(
-            server.member.coordinator().state(),
+            CallerView.of(server.member.coordinator().state(), List.of(Identity.SUPER)),
             ZPath.of("/source"),
             ZPath.of("/moved"),
+            RestorePlan.Mode.ATOMIC,
             new HttpCaller(List.of(), false),
             (acl, lifetime) -> Command.Parents.REQUIRED,
             0);

@@ -163,7 +163,14 @@ class ReadGainsPropertyTest {
 
   private void copy(ZPath from, ZPath to) {
     var planner =
-        new CopyPlanner(state, from, to, OPERATOR, (acl, lifetime) -> Command.Parents.REQUIRED, 0);
+        new CopyPlanner(
+            OPERATOR.view(state),
+            from,
+            to,
+            RestorePlan.Mode.ATOMIC,
+            OPERATOR,
+            (acl, lifetime) -> Command.Parents.REQUIRED,
+            0);
     AccessChange.OfZnodes change = random.nextBoolean() ? planner.move() : planner.copy();
     Original source = inPlace(state);
     copyTarget = to;
