@@ -12486,6 +12486,14 @@ components:
         keep:
           type: boolean
           description: "import: keeps the existing values."
+        allowIncompleteQueues:
+          type: boolean
+          description: "import: skips an existing queue that lacks items of the records,\
+            \ instead of failing."
+        source:
+          type: string
+          description: "import: the path in this cluster of which the records are\
+            \ a copy. Its present protection counts as theirs."
         delete:
           type: boolean
           description: "apply: deletes the znodes without a record, unless they are\

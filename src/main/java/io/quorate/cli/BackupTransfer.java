@@ -83,7 +83,12 @@ record BackupTransfer(
       int rootLength = root.equals("/") ? 0 : root.length();
       addRecords(records, znodes, path -> path.equals(root) ? to : to + path.substring(rootLength));
       SubtreePlan plan =
-          SubtreePlan.request(command, to, records, Map.of("mode", "import"), Secrets.MASKED);
+          SubtreePlan.request(
+              command,
+              to,
+              records,
+              Map.of("mode", "import", "source", root, "allowIncompleteQueues", true),
+              Secrets.MASKED);
       if (!plan.creates(to)) {
         throw CliException.failed(to + " exists; nothing was copied (NODEEXISTS)");
       }

@@ -154,8 +154,7 @@ final class PlanApplyCommands {
         warn("--delete keeps hidden znodes: " + String.join(", ", keptHidden));
       }
       warnAboutKept(plan.skipped("in-use"));
-      plan.skipped("incomplete-queue")
-          .forEach(queue -> warn(queue + " is a queue, and gets no items from files"));
+
       if (!files.ephemeral().isEmpty()) {
         warn(
             "skipped the files that pull wrote for ephemeral znodes: "

@@ -419,7 +419,8 @@ final class SubtreeCommands {
               "znodes cannot store Consul flags; keys with flags: %d. To drop the flags, filter the export with jq 'map(.flags = 0)'"
                   .formatted(exportFile.flaggedKeyCount()));
         }
-        Map<String, Object> options = Map.of("mode", "import", "keep", keepsExisting);
+        Map<String, Object> options =
+            Map.of("mode", "import", "keep", keepsExisting, "allowIncompleteQueues", true);
         SubtreePlan plan =
             SubtreePlan.request(this, root, records, options, reveal.secrets(), exportFile::origin);
         plan.print();

@@ -3,6 +3,17 @@ package io.quorate.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.http.WebServer;
+import io.quorate.server.watch.WatchTable;
+import io.quorate.state.Command;
+import io.quorate.state.Precondition;
+import io.quorate.state.State;
+import io.quorate.state.Submission;
+import io.quorate.state.history.TreeEvent;
+import io.quorate.state.tree.Acl;
+import io.quorate.state.tree.Bytes;
+import io.quorate.state.tree.Identity;
+import io.quorate.state.tree.Lifetime;
+import io.quorate.state.tree.ZPath;
 import io.quorate.storage.encryption.Encryption;
 import io.quorate.testing.ChildJvm;
 import java.io.ByteArrayOutputStream;
@@ -14,6 +25,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -123,6 +135,44 @@ public abstract class CliTestBase {
   /** Runs the undo command at the end of {@code output}, and returns its output. */
   static String undo(String output) {
     return runOk((output.split("to undo: quorate ", 2)[1].strip() + " --yes").split(" "));
+  }
+
+  /**
+   * Runs a command in batches, which stops because another client creates {@code next} as soon as
+   * {@code last} exists. Deletes that znode afterwards.
+   */
+  static Result runInterrupted(String last, String next, Supplier<Result> command) {
+    var put =
+        new Command.Put(
+            ZPath.of(next),
+            Bytes.EMPTY,
+            null,
+            Precondition.NONE,
+            Acl.OPEN,
+            Lifetime.PERSISTENT,
+            Command.Parents.REQUIRED);
+    var operator =
+        new Submission.Author(0, Submission.Author.ANY_GENERATION, List.of(Identity.SUPER));
+    var rival =
+        new WatchTable.Subscriber() {
+          @Override
+          public void onEvent(TreeEvent event, State after) {
+            var unused = server.member.coordinator().submit(Submission.of(operator, put));
+          }
+
+          @Override
+          public void onStateReplaced(State after) {}
+        };
+    WatchTable watches = server.member.watches();
+    WatchTable.Subscription subscription =
+        watches.atomically(
+            state -> watches.subscribe(ZPath.of(last), WatchTable.Scope.NODE, rival));
+    try {
+      return command.get();
+    } finally {
+      subscription.cancel();
+      server.http().as("admin:secret").delete("/znodes" + next);
+    }
   }
 
   /** Runs a command that must exit with status 1, and returns its standard error. */

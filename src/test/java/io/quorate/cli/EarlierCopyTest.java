@@ -143,8 +143,8 @@ class EarlierCopyTest extends RecipeTestBase {
     String folder = "/vault-" + isBackup;
     String operator = "--user=admin:secret";
     set(folder + "/password", "old");
-    runOk("policy", folder, "group:vault:all", operator);
     String source = sourceOption(isBackup);
+    runOk("policy", folder, "group:vault:all", operator);
     runOk("delete", "--recursive", folder, operator);
 
     assertThat(runFailing("copy", folder, folder + "-old", source, operator))
@@ -152,6 +152,47 @@ class EarlierCopyTest extends RecipeTestBase {
     assertThat(runFailing("copy", folder, folder + "-old", source))
         .containsAnyOf("NOAUTH", "WIDERACCESS");
     assertThat(exists(folder + "-old")).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void openZnodeOfAnEarlierStateGetsTheAclOfAPrivateFolder(boolean isBackup) {
+    String template = "/template-" + isBackup;
+    String owner = "--user=ann:pw";
+    set(template + "/password", "");
+    runOk("acl", template, "--no-recursive", "auth::all", owner);
+    ok(server.http().as("ann:pw").put("/znodes" + template + "-private?acl=creator", ""));
+
+    succeed("copy", template, template + "-private/app", sourceOption(isBackup), owner);
+
+    assertThat(server.http().get("/znodes" + template + "-private/app/password").status())
+        .isEqualTo(401);
+  }
+
+  @Test
+  void planOfAnIncompleteQueueFailsUnlessItsClientExpectsThat() {
+    ok(server.http().post("/queues/half/jobs", "first"));
+    String plan =
+        """
+        {"path":"/half","mode":"import","records":[{"path":"/half/jobs/ready/5-00000000000000ff","data":"second"}]}""";
+
+    assertThat(server.http().with("Content-Type", "application/json").post("/plan", plan).text())
+        .contains("BADARGUMENTS", "requeue");
+  }
+
+  @Test
+  void applyDeletesNoShedLock() throws IOException {
+    Path files = Files.createDirectory(dir.resolve("scheduled"));
+    Files.writeString(files.resolve("colour"), "blue");
+    ok(
+        server
+            .http()
+            .with("Content-Type", "application/vnd.quorate.shedlock")
+            .put("/znodes/scheduled/job?parents=true", "{}"));
+
+    succeed("apply", files.toString(), "/scheduled", "--delete", "--yes");
+
+    assertThat(exists("/scheduled/job")).isTrue();
   }
 
   @Test

@@ -59,13 +59,11 @@ class InBatchesTest extends RecipeTestBase {
   }
 
   @Test
-  void applyThatIsStoppedByAQuotaContinuesWhenRepeated() throws IOException {
+  void interruptedApplyContinuesWhenRepeated() throws IOException {
     writeLargeFiles();
     set("/limited", "");
-    runOk("rule", "/limited", "--max-bytes=4MB");
 
-    Result stopped = apply("/limited");
-    runOk("rule", "/limited", "--remove");
+    Result stopped = runInterrupted("/limited/f3", "/limited/f4", () -> apply("/limited"));
 
     assertThat(stopped.status()).isOne();
     assertThat(stopped.err()).contains("stopped after 2 transactions", "Run the command again");
@@ -77,10 +75,8 @@ class InBatchesTest extends RecipeTestBase {
   void undoThatAnInterruptedApplyHasPrintedFirstAlsoRevertsItsContinuation() throws IOException {
     writeLargeFiles();
     set("/deployed/f0", "old");
-    runOk("rule", "/deployed", "--max-bytes=4MB");
 
-    Result stopped = apply("/deployed");
-    runOk("rule", "/deployed", "--remove");
+    Result stopped = runInterrupted("/deployed/f3", "/deployed/f4", () -> apply("/deployed"));
     Result continued = apply("/deployed");
     String firstLine = stopped.err().lines().findFirst().orElseThrow();
     Result undone = runLine(firstLine.split("to undo: quorate ", 2)[1] + " --yes");

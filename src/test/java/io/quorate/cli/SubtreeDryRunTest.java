@@ -65,10 +65,10 @@ class SubtreeDryRunTest extends CliTestBase {
       lines.add("{\"path\":\"a/%d\",\"data\":\"%s\"}".formatted(i, "x".repeat(900_000)));
     }
     runOk("set", "/resumed", "");
-    runOk("rule", "/resumed", "--max-bytes=4MB");
+    String file = write(lines);
 
-    String stopped = runFailing("import", write(lines), "/resumed");
-    runOk("rule", "/resumed", "--remove");
+    String stopped =
+        runInterrupted("/resumed/a/3", "/resumed/a/4", () -> run("import", file, "/resumed")).err();
     String continued = runOk("import", write(lines), "/resumed");
 
     assertThat(stopped)

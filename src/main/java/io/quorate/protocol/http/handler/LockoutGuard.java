@@ -69,7 +69,7 @@ public final class LockoutGuard {
                 throw new Problem(
                         409,
                         "LOCKOUT",
-                        "the ACL of a znode below %s names you differently, so you would lose all access to it; add that entry to the new ACL, or pass %s=true"
+                        "the ACL of a znode below %s names you differently, so you would lose the admin permission there; add that entry to the new ACL, or pass %s=true"
                             .formatted(root, PARAMETER))
                     .with("path", root.toString());
               }

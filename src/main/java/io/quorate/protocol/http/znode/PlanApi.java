@@ -53,6 +53,14 @@ interface PlanApi {
                       + " the complete subtree of a backup.")
           String mode,
       @Schema(description = "import: keeps the existing values.") boolean keep,
+      @Schema(
+              description =
+                  "import: skips an existing queue that lacks items of the records, instead of failing.")
+          boolean allowIncompleteQueues,
+      @Schema(
+              description =
+                  "import: the path in this cluster of which the records are a copy. Its present protection counts as theirs.")
+          @Nullable String source,
       @Schema(description = "apply: deletes the znodes without a record, unless they are in use.")
           boolean delete,
       @Schema(

@@ -10,6 +10,7 @@ import io.quorate.security.auth.CallerView;
 import io.quorate.security.auth.SecretMask;
 import io.quorate.state.Command;
 import io.quorate.state.Precondition;
+import io.quorate.state.apply.AclInheritance;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
@@ -52,6 +53,10 @@ final class PlanStepWriter {
 
   private final RecordPage page;
   private final CallerView view;
+
+  /** If so, an open znode stays open nowhere, as with {@code POST /copy}. */
+  private final boolean copiesIntoPrivateFolder;
+
   private final List<PlanStep> steps = new ArrayList<>();
 
   /** The paths whose first step has the condition. A later one may be in another transaction. */
@@ -67,6 +72,10 @@ final class PlanStepWriter {
   PlanStepWriter(RecordPage page, CallerView view) {
     this.page = page;
     this.view = view;
+    this.copiesIntoPrivateFolder =
+        page.request().source() != null
+            && !AclInheritance.predict(view.state(), List.of(), page.root().parent())
+                .equals(Acl.OPEN);
   }
 
   List<PlanStep> write(SubtreePlanner.Plan plan) {
@@ -225,7 +234,7 @@ final class PlanStepWriter {
         }
         if (!create.acl().isUnspecified()) {
           putAcl(json, create.acl());
-        } else if (page.inheritsAcl(path)) {
+        } else if (copiesIntoPrivateFolder || page.inheritsAcl(path)) {
           json.put("inheritAcl", true);
         }
       }
@@ -274,10 +283,14 @@ final class PlanStepWriter {
     if (record.acl() instanceof Acl acl) {
       putAcl(origin, acl);
     }
-    if (record.fields().restricted()) {
+    ZPath source = record.size() > 0 ? page.sourceOf(record.path()) : null;
+    CallerView anyone = view.as(List.of());
+    boolean isRestrictedNow =
+        source != null && (anyone.isDenied(source) || !anyone.may(Acl.READ, source, Acl.OPEN));
+    if (record.fields().restricted() || isRestrictedNow) {
       origin.put("restricted", true);
     }
-    if (record.fields().secret()) {
+    if (record.fields().secret() || (source != null && view.isSecret(source))) {
       origin.put("secret", true);
     }
   }

@@ -97,6 +97,7 @@ final class RecordPage {
           default -> throw Problem.badArguments("\"mode\" must be import, apply or restore");
         };
     requireMode(request.keep(), "keep", mode == Mode.IMPORT);
+    requireMode(request.source() != null, "source", mode == Mode.IMPORT);
     requireMode(request.delete(), "delete", mode == Mode.APPLY);
     requireMode(!request.hidden().isEmpty(), "hidden", mode == Mode.APPLY);
     requireMode(request.restoreAcls(), "restoreAcls", mode == Mode.RESTORE);
@@ -195,6 +196,19 @@ final class RecordPage {
 
   @Nullable DesiredRecord find(ZPath path) {
     return records.get(path);
+  }
+
+  /** Returns the path of which {@code path} is a copy; null unless the records are a copy. */
+  @Nullable ZPath sourceOf(ZPath path) {
+    if (request.source() == null) {
+      return null;
+    }
+    String below =
+        path.equals(root)
+            ? ""
+            : path.toString().substring(root.isRoot() ? 0 : root.toString().length());
+    return RequestTarget.path(
+        request.source().equals("/") && !below.isEmpty() ? below : request.source() + below);
   }
 
   /** Whether an earlier page plans {@code path}. */

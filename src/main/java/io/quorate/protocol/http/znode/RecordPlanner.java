@@ -12,6 +12,7 @@ import io.quorate.protocol.http.znode.RecordPage.Mode;
 import io.quorate.security.auth.CallerView;
 import io.quorate.security.auth.SecretMask;
 import io.quorate.state.Command;
+import io.quorate.state.ItemQueue;
 import io.quorate.state.RecipeRole;
 import io.quorate.state.RecipeZnodes;
 import io.quorate.state.RecipeZnodes.Content;
@@ -186,7 +187,7 @@ final class RecordPlanner {
       }
     } else if (page.request().delete()) {
       requireReadable(path, node);
-      if (isInUse(path, node)) {
+      if (isInUse(path, node) || recipes.ownerOf(path).isPresent()) {
         skip(unmatchedRoot, "in-use");
         planner.keep(path);
       } else {
@@ -203,13 +204,21 @@ final class RecordPlanner {
       return false; // an unreadable znode is treated like a value, which cannot be compared either
     }
     requireReadable(owner, Objects.requireNonNull(state.find(owner)));
-    if (recipes.isMissingItem(path)) {
+    Znode current = view.find(path);
+    boolean differs = current != null && record.size() > 0 && !hasSameData(record, current);
+    if (recipes.isMissingItem(path) || (differs && ItemQueue.isItem(path))) {
+      if (!page.request().allowIncompleteQueues()) {
+        throw Problem.badArguments(
+            "the queue %s exists, and lacks items of the source; import to a side path, and requeue them"
+                .formatted(owner));
+      }
       skipReasons.remove(owner);
       skip(owner, "incomplete-queue");
-    } else if (record.size() > 0
-        && view.find(path) instanceof Znode current
-        && !hasSameData(record, current)) {
+    } else if (differs) {
       skip(owner, "recipe");
+    }
+    if (current != null) {
+      finishAcl(record, current);
     }
     return true;
   }

@@ -3,6 +3,7 @@ package io.quorate.protocol.http.znode;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.config.AuditLevel;
 import io.quorate.protocol.http.RawHttpClient;
@@ -301,6 +302,14 @@ class PlanHttpTest {
   void everyComparisonWithASecretIsAudited() {
     ok(server.http().put("/znodes" + root, "hunter2"));
     ok(jsonClient().put("/rules?path=" + root, "{\"secret\":true}"));
+    // A write is audited concurrently with its response.
+    await()
+        .until(
+            () ->
+                AUDITED.stream()
+                    .anyMatch(
+                        event ->
+                            (event.operation() + " " + event.path()).equals("SetRules " + root)));
     String hashed = "'size':7,'sha256':'" + Sha256.hex("hunter2".getBytes(UTF_8)) + "'";
 
     for (String mode : List.of("import", "apply", "restore")) {
