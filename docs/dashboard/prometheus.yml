@@ -3,6 +3,7 @@ global:
 rule_files: [alerts.yml]
 scrape_configs:
   - job_name: quorate
+    honor_labels: true # or a target's label "team" would replace that of the teams' metrics
     metrics_path: /actuator/prometheus
     # With TLS:
     # scheme: https

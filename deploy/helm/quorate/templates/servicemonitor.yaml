@@ -18,6 +18,7 @@ spec:
     - port: {{ lower (include "quorate.scheme" .) }}
       path: /actuator/prometheus
       interval: {{ .Values.serviceMonitor.interval }}
+      honorLabels: true # or a target's label "team" would replace that of the teams' metrics
       relabelings: # the alerts in docs/dashboard count the leaders of each job
         - action: replace
           targetLabel: job

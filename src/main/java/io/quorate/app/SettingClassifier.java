@@ -134,6 +134,12 @@ final class SettingClassifier {
           "List the members in QUORATE_MEMBERS, or remove " + visible + " for a single member.",
           MEMBERS);
     }
+    if (visible.equals("ZOO_ENABLE_AUTH") && value.strip().matches("(?i)yes|true|1")) {
+      return ignored(
+          visible + " asks for authentication, but this member would admit every client.",
+          "Set QUORATE_CLOSED and QUORATE_OPERATORS, or remove " + visible + " for an open member.",
+          "quorate.closed");
+    }
     if (!visible.startsWith(VARIABLE_PREFIX)) {
       return ofSharedKey(name, value, source); // a container's variables may have dots
     }

@@ -171,6 +171,6 @@ final class BatchProgress {
 
   private static String undoCommand(String path, long zxid, String options) {
     return "quorate restore %s --at 0x%x %s"
-        .formatted(SubtreePlan.shellQuote(RemoteZnode.normalizePath(path)), zxid, options);
+        .formatted(SubtreePlan.shellQuote(RemoteZnode.requirePath(path)), zxid, options);
   }
 }

@@ -195,7 +195,7 @@ final class LockCommands {
         LockStatus.printLock(this, path);
         return Cli.EXIT_OK;
       }
-      String lockPath = RemoteZnode.normalizePath(path);
+      String lockPath = RemoteZnode.requirePath(path);
       return run(ttl, quorate -> acquire(quorate, lockPath));
     }
 
@@ -305,7 +305,7 @@ final class LockCommands {
         LockStatus.printGroup(this, path);
         return Cli.EXIT_OK;
       }
-      String group = RemoteZnode.normalizePath(path);
+      String group = RemoteZnode.requirePath(path);
       return run(ttl, quorate -> Optional.of(quorate.lead(group)));
     }
 

@@ -33,7 +33,7 @@ final class LockStatus {
 
     @Override
     public Integer call() {
-      String root = CliClient.urlEncode(RemoteZnode.normalizePath(path));
+      String root = CliClient.urlEncode(RemoteZnode.requirePath(path));
       JsonNode listing = client().send(Request.of("GET", "/locks?path=" + root)).json();
       var rows = new ArrayList<List<String>>();
       for (JsonNode lock : listing.path("locks")) {

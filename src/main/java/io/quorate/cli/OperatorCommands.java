@@ -335,7 +335,7 @@ final class OperatorCommands {
             "restore requires a znode path (/ for all), --prefix for etcd keys, or a backup");
       }
       if (backup != null) {
-        RemoteZnode.requireExactPath(source);
+        RemoteZnode.requirePath(source);
         new BackupTransfer(this, source, backup, at, keyFile.load(), widerAccess, inBatches)
             .restore(reveal.secrets(), restoresAcls, yes, isDryRun);
         return Cli.EXIT_OK;
@@ -352,7 +352,7 @@ final class OperatorCommands {
           throw CliException.of(e);
         }
       }
-      RemoteZnode.requireExactPath(source);
+      RemoteZnode.requirePath(source);
       var subtree =
           new SubtreeRestore(
               this, source, String.valueOf(at), changedIn, restoresAcls, widerAccess, inBatches);

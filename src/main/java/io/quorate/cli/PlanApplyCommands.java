@@ -91,9 +91,6 @@ final class PlanApplyCommands {
         throw new ParameterException(
             spec.commandLine(), spec.name() + " requires DIRECTORY and PATH, or --setup FILE");
       }
-      if (delete) {
-        RemoteZnode.requireExactPath(path);
-      }
       return compareAndFinish(directory, Set.of());
     }
 
@@ -111,9 +108,6 @@ final class PlanApplyCommands {
           directory == null
               ? "/"
               : arguments.matchedPositional(0).originalStringValues().getFirst();
-      if (delete) {
-        RemoteZnode.requireExactPath(root);
-      }
       return root;
     }
 
@@ -122,7 +116,7 @@ final class PlanApplyCommands {
      *     so they are known only after a first plan
      */
     private int compareAndFinish(Path source, Set<String> spellings) {
-      String root = RemoteZnode.normalizePath(path);
+      String root = RemoteZnode.requirePath(path);
       Set<String> unnormalized;
       try (var records = new SubtreeRecords()) {
         FileTree files = FileTree.read(source, root, spellings, includesHidden, records);

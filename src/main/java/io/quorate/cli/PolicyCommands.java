@@ -116,10 +116,7 @@ final class PolicyCommands extends CliCommand {
       }
       return Cli.EXIT_OK;
     }
-    if (shouldRemove || isChange() || !grants.isEmpty()) {
-      RemoteZnode.requireExactPath(path);
-    }
-    String resource = "/policies?path=" + CliClient.urlEncode(RemoteZnode.normalizePath(path));
+    String resource = "/policies?path=" + CliClient.urlEncode(RemoteZnode.requirePath(path));
     if (shouldRemove) {
       client().send(Request.of("DELETE", widerAccess.ifSet(resource)));
     } else if (isChange()) {

@@ -57,7 +57,7 @@ final class PullCommand extends CliCommand {
 
   @Override
   public Integer call() throws InterruptedException {
-    String root = RemoteZnode.normalizePath(path);
+    String root = RemoteZnode.requirePath(path);
     long timeoutMs = TimeOption.positiveMillis("--exec-timeout", execTimeout);
     reload = Optional.ofNullable(exec).map(line -> new ShellCommand("--exec", line, timeoutMs));
     var follower =

@@ -46,7 +46,7 @@ final class PurgeCommand extends CliCommand {
       throw CliException.failed("specify exactly one of PATH, --key and --prefix");
     }
     if (path != null) {
-      RemoteZnode.requireExactPath(path);
+      RemoteZnode.requirePath(path);
     }
     String target = given.getFirst();
     confirm(

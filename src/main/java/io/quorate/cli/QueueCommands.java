@@ -38,7 +38,7 @@ final class QueueCommands {
 
     @Override
     public Integer call() {
-      String root = CliClient.urlEncode(RemoteZnode.normalizePath(path));
+      String root = CliClient.urlEncode(RemoteZnode.requirePath(path));
       JsonNode listing = client().send(Request.of("GET", "/queues?path=" + root)).json();
       var rows = new ArrayList<List<String>>();
       for (JsonNode queue : listing.path("queues")) {
@@ -148,7 +148,7 @@ final class QueueCommands {
     }
 
     private boolean isAbsent(String child) {
-      String childPath = RemoteZnode.childPath(RemoteZnode.normalizePath(path), child);
+      String childPath = RemoteZnode.childPath(RemoteZnode.requirePath(path), child);
       return client().sendUnchecked(Request.znode("GET", childPath, "view", "stat")).status()
           == 404;
     }
@@ -185,7 +185,7 @@ final class QueueCommands {
 
     @Override
     public Integer call() {
-      String queue = RemoteZnode.normalizePath(path);
+      String queue = RemoteZnode.requirePath(path);
       Item item;
       Quorate.Connection connection = client().connection(Request.of("GET", "/znodes?view=stat"));
       client().writeHeaders().forEach(connection::header);

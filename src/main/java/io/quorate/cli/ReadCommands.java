@@ -109,7 +109,8 @@ final class ReadCommands {
       if (!page.isEmpty()) {
         options.addAll(List.of("page", page));
       }
-      return Request.znode("GET", path, options.toArray(String[]::new));
+      return Request.znode(
+          "GET", RemoteZnode.withoutFinalSlash(path), options.toArray(String[]::new));
     }
 
     private static List<String> row(JsonNode child) {
@@ -152,7 +153,7 @@ final class ReadCommands {
       Consumer<RemoteZnode> output = cli.isJson() ? this::showJson : nodes::add;
       SubtreeReader.walk(
           client(),
-          path,
+          RemoteZnode.withoutFinalSlash(path),
           depth,
           SubtreeReader.Detail.VALUES,
           reveal.secrets(),
@@ -270,7 +271,7 @@ final class ReadCommands {
     public Integer call() {
       String target =
           "/diff?path="
-              + CliClient.urlEncode(RemoteZnode.normalizePath(path))
+              + CliClient.urlEncode(RemoteZnode.requirePath(path))
               + "&from="
               + CliClient.urlEncode(from)
               + (to == null ? "" : "&to=" + CliClient.urlEncode(to));

@@ -36,8 +36,8 @@ final class RequeueCommand extends CliCommand {
 
   @Override
   public Integer call() {
-    String from = RemoteZnode.normalizePath(source);
-    String to = RemoteZnode.normalizePath(destination);
+    String from = RemoteZnode.requirePath(source);
+    String to = RemoteZnode.requirePath(destination);
     try {
       moveAll(Map.of("from", from, "to", to));
     } catch (RuntimeException failure) {

@@ -175,9 +175,6 @@ final class RuleCommand extends CliCommand {
             || changesQuota()
             || changesTeam();
     checkOptions(hasFields);
-    if (path != null && (hasFields || rulesFile != null || shouldRemove)) {
-      RemoteZnode.requireExactPath(path);
-    }
     if (targetCount() == 0) {
       show(client().send(Request.of("GET", "/rules")).json().path("rules"));
     } else if (valueFile != null) {
@@ -256,7 +253,7 @@ final class RuleCommand extends CliCommand {
   private String query(String keyParameter) {
     return path == null
         ? keyParameter + "=" + CliClient.urlEncode(String.valueOf(prefix))
-        : "path=" + CliClient.urlEncode(RemoteZnode.normalizePath(path));
+        : "path=" + CliClient.urlEncode(RemoteZnode.requirePath(path));
   }
 
   /** Passes the current rules and the headers of a compare-and-set, and retries on a conflict. */

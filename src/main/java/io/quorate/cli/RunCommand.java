@@ -71,7 +71,7 @@ final class RunCommand extends CliCommand {
     if (replacesProcess) {
       requireReplaceable();
     }
-    String root = RemoteZnode.normalizePath(path);
+    String root = RemoteZnode.requirePath(path);
     var follower =
         new SubtreeFollower(client(), root, splay.delays("--restart", restarts), this::warn);
     accept(restarts ? follower.read() : SubtreeSnapshot.read(client(), root));

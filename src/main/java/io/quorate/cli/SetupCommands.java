@@ -42,13 +42,13 @@ final class SetupCommands {
     }
     EtcdKeySupport.warnIfKeysSkipped(
         command,
-        RemoteZnode.normalizePath(path),
+        RemoteZnode.requirePath(path),
         "in a setup file",
         "etcd's roles or the policy of / govern them");
   }
 
   private static String target(String path) {
-    return "/setup?path=" + CliClient.urlEncode(RemoteZnode.normalizePath(path));
+    return "/setup?path=" + CliClient.urlEncode(RemoteZnode.requirePath(path));
   }
 
   /** Prints the plan, and returns whether the cluster differs from the file. */

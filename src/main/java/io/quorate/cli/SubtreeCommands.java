@@ -78,9 +78,9 @@ final class SubtreeCommands {
      * @param transfer gets the normalized paths, and returns the response of {@code POST /copy}
      */
     int transfer(String verb, BiFunction<String, String, JsonNode> transfer) {
-      String from = RemoteZnode.normalizePath(source);
+      String from = RemoteZnode.requirePath(source);
       EtcdKeySupport.warnIfKeysSkipped(this, from, verb, "copy them with an etcd client");
-      JsonNode result = transfer.apply(from, RemoteZnode.normalizePath(target));
+      JsonNode result = transfer.apply(from, RemoteZnode.requirePath(target));
       String summary =
           "%d znodes with %d bytes"
               .formatted(result.path("znodes").asInt(0), result.path("bytes").asLong(0));
@@ -154,8 +154,6 @@ final class SubtreeCommands {
   static final class Move extends Transfer {
     @Override
     public Integer call() {
-      RemoteZnode.requireExactPath(source);
-      RemoteZnode.requireExactPath(target);
       return transfer(
           "moved", (from, to) -> client().send(request(from, to, Map.of("move", true))).json());
     }
@@ -228,7 +226,7 @@ final class SubtreeCommands {
       if (etcd.runIfRequested(this, path, file)) {
         return Cli.EXIT_OK;
       }
-      path = RemoteZnode.normalizePath(path);
+      path = RemoteZnode.requirePath(path);
       skipsKeys =
           EtcdKeySupport.warnIfKeysSkipped(
               this, path, "exported", "\"quorate backup\" includes them");
@@ -411,7 +409,7 @@ final class SubtreeCommands {
 
     @Override
     public Integer call() {
-      String root = RemoteZnode.normalizePath(path);
+      String root = RemoteZnode.requirePath(path);
       try (var records = new SubtreeRecords()) {
         ExportFile exportFile = ExportFile.read(file, root, records);
         if (exportFile.flaggedKeyCount() > 0) {

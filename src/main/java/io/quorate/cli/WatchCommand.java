@@ -53,7 +53,7 @@ final class WatchCommand extends CliCommand {
   public Integer call() {
     Watch.Scope scope = scope();
     Watch.Begin begin = since == null ? Watch.Begin.NOW : Watch.Begin.after(since);
-    String root = RemoteZnode.normalizePath(path);
+    String root = RemoteZnode.requirePath(path);
     if (since != null) { // a member authorizes only a watch without a position
       client()
           .send(

@@ -125,20 +125,19 @@ final class WriteCommands {
     @Override
     public Integer call() {
       // With --sequential, /jobs/ names the child /jobs/0000000001.
-      String normalized = RemoteZnode.normalizePath(path);
-      String prefix = sequential ? path : normalized;
-      int slash = prefix.lastIndexOf('/');
+      RemoteZnode.requirePath(sequential ? RemoteZnode.withoutFinalSlash(path) : path);
+      int slash = path.lastIndexOf('/');
       if ("ephemeral".equals(mode)) {
         throw CliException.failed(
             "an ephemeral znode requires a session, which this command does not open; use lock,"
                 + " lead or the API");
       }
-      var options = new ArrayList<>(List.of("name", prefix.substring(slash + 1)));
+      var options = new ArrayList<>(List.of("name", path.substring(slash + 1)));
       addOption(options, "mode", mode);
       addOption(options, "ttl", ttl);
       addOption(options, "sequential", sequential ? "true" : null);
       addOption(options, "parents", parents ? "true" : null);
-      String parent = slash == 0 ? "/" : prefix.substring(0, slash);
+      String parent = slash == 0 ? "/" : path.substring(0, slash);
       JsonNode created =
           client()
               .send(
@@ -183,7 +182,6 @@ final class WriteCommands {
       }
       var options = new ArrayList<String>();
       if (recursive) {
-        RemoteZnode.requireExactPath(path);
         options.addAll(List.of("recursive", "true"));
       }
       if (version != null) {
@@ -288,7 +286,6 @@ final class WriteCommands {
     @Override
     public Integer call() {
       if (!entries.isEmpty()) {
-        RemoteZnode.requireExactPath(path);
         List<Map<String, Object>> acl = entries.stream().map(AclCommand::parseEntry).toList();
         String target =
             CliClient.target("/znodes", path, "view", "acl")

@@ -161,6 +161,7 @@ class UnknownKeyValidatorTest {
     "QUORATE_TLS_CLIENT_AUTH, need, quorate.tls.clients",
     "quorate.encryption.key, /key, quorate.encryption.key-file",
     "ZOO_SERVERS, server.1=a:2888:3888;2181, quorate.members",
+    "ZOO_ENABLE_AUTH, yes, quorate.closed",
     "ZOOKEEPER_SERVERS, a:2888:3888, quorate.members",
     "SPRING_SECURITY_USER_PASSWORD, hunter2, quorate.operators",
   })

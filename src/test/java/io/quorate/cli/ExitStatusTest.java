@@ -46,55 +46,55 @@ class ExitStatusTest extends RecipeTestBase {
    */
   private static final String PATH_COMMANDS =
       """
-      accepts | get PATH
-      accepts | get PATH --at ZXID
+      rejects | get PATH
+      rejects | get PATH --at ZXID
       accepts | ls PATH
       accepts | tree PATH
-      accepts | stat PATH
-      accepts | watch PATH --since ZXID --count 1
-      accepts | history PATH
-      accepts | diff PATH --from ZXID
-      accepts | set PATH x
-      accepts | create PATH/new
-      accepts | delete PATH/a
+      rejects | stat PATH
+      rejects | watch PATH --since ZXID --count 1
+      rejects | history PATH
+      rejects | diff PATH --from ZXID
+      rejects | set PATH x
+      rejects | create PATH/new
+      rejects | delete PATH/a
       rejects | delete PATH --recursive
       rejects | delete PATH --recursive --in-batches
       rejects | restore PATH --at ZXID --yes
       rejects | restore PATH --at ZXID --changed-in LATEST --yes
       rejects | purge PATH --yes
-      accepts | acl PATH
+      rejects | acl PATH
       rejects | acl PATH world:anyone:all
       rejects | acl PATH world:anyone:all --recursive
-      accepts | policy PATH --who group:a
+      rejects | policy PATH --who group:a
       rejects | policy PATH world:anyone:all
       rejects | policy PATH --add group:b:r
       rejects | policy PATH --revoke WHO
       rejects | policy PATH --recursive --revoke WHO
       rejects | policy PATH --remove
-      accepts | rule PATH
+      rejects | rule PATH
       rejects | rule PATH --match GLOB --secret
       rejects | rule PATH --file RULES
       rejects | rule PATH --remove
-      accepts | plan TREE PATH
+      rejects | plan TREE PATH
       rejects | plan TREE PATH --delete
-      accepts | apply TREE PATH --yes
+      rejects | apply TREE PATH --yes
       rejects | apply TREE PATH --delete --yes
-      accepts | copy PATH PATH-copy
+      rejects | copy PATH PATH-copy
       rejects | move PATH PATH-moved
-      accepts | export PATH OUTPUT
-      accepts | import EXPORT PATH
-      accepts | run PATH -- true
-      accepts | pull PATH OUTPUT
-      accepts | lock PATH
-      accepts | lock PATH -- true
-      accepts | lead PATH
-      accepts | lead PATH -- true
-      accepts | locks PATH
-      accepts | queues PATH
-      accepts | put PATH/mail x
-      accepts | take PATH/mail
-      accepts | done PATH/mail ITEM FENCE
-      accepts | requeue PATH/mail PATH/retry
+      rejects | export PATH OUTPUT
+      rejects | import EXPORT PATH
+      rejects | run PATH -- true
+      rejects | pull PATH OUTPUT
+      rejects | lock PATH
+      rejects | lock PATH -- true
+      rejects | lead PATH
+      rejects | lead PATH -- true
+      rejects | locks PATH
+      rejects | queues PATH
+      rejects | put PATH/mail x
+      rejects | take PATH/mail
+      rejects | done PATH/mail ITEM FENCE
+      rejects | requeue PATH/mail PATH/retry
       """;
 
   /** The other commands that send requests. A closed cluster denies them to an anonymous client. */
@@ -307,21 +307,6 @@ class ExitStatusTest extends RecipeTestBase {
     Result valid = runAsOperator(expand(validLine, createSubtree()));
 
     assertThat(valid.status()).as(valid.toString()).isZero();
-  }
-
-  @Test
-  void everyDeleteOptionHasACaseThatRejectsASlash() {
-    var root = Cli.commandLine(new UnsupportedOfflineCommands(), OutputStream.nullOutputStream());
-
-    root.getSubcommands()
-        .forEach(
-            (name, command) -> {
-              for (String option : List.of("--delete", "--recursive")) {
-                if (command.getCommandSpec().findOption(option) != null) {
-                  assertThat(PATH_COMMANDS).containsPattern("rejects \\| " + name + " .*" + option);
-                }
-              }
-            });
   }
 
   /** Creates a subtree on which all {@link #PATH_COMMANDS} succeed, and returns their variables. */

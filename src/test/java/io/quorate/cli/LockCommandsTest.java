@@ -127,13 +127,6 @@ class LockCommandsTest extends CliTestBase {
 
   @ParameterizedTest
   @ValueSource(strings = {"lock", "lead"})
-  void commandOutlivesAHeartbeatIfThePathEndsWithASlash(String wrapper) {
-    assertThat(run(wrapper, "/jobs/slash/", "--ttl=4s", "sleep", "2"))
-        .isEqualTo(new Result(0, "", ""));
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"lock", "lead"})
   void waiterOutlastsAnOutage(String wrapper) throws IOException {
     int failuresBeyondRawRetries = 5;
     var attempts = new AtomicInteger();

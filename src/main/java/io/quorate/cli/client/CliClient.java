@@ -215,7 +215,7 @@ public final class CliClient {
    */
   public static String target(String root, String path, String... options) {
     var target = new StringBuilder(root);
-    for (String segment : RemoteZnode.normalizePath(path).substring(1).split("/", -1)) {
+    for (String segment : RemoteZnode.requirePath(path).substring(1).split("/", -1)) {
       target.append('/').append(urlEncode(segment));
     }
     char separator = '?';

@@ -66,29 +66,26 @@ public record RemoteZnode(
   }
 
   /**
-   * Checks that {@code path} is absolute and strips the trailing slash that shell completion adds.
+   * Returns {@code path} if it is absolute. {@code /tenants/$UNSET} must not select all tenants.
    */
-  public static String normalizePath(String path) {
+  public static String requirePath(String path) {
     if (!path.startsWith("/")) {
       throw CliException.failed("a path must begin with a slash: /" + path);
     }
     if (path.endsWith("//")) {
       throw CliException.failed(path + " has an empty name; is a variable unset?");
     }
-    return path.length() > 1 && path.endsWith("/") ? path.substring(0, path.length() - 1) : path;
-  }
-
-  /**
-   * Checks the path of a command that deletes a subtree or changes its protection. There, {@code
-   * /tenants/$UNSET} must not select all tenants.
-   */
-  public static void requireExactPath(String path) {
-    String normalized = normalizePath(path);
-    if (!normalized.equals(path)) {
+    if (path.length() > 1 && path.endsWith("/")) {
       throw CliException.failed(
           "%s ends with a slash, as after an unset variable; nothing was changed. If you mean %s, omit the slash"
-              .formatted(path, normalized));
+              .formatted(path, withoutFinalSlash(path)));
     }
+    return path;
+  }
+
+  /** Strips the slash that shell completion adds to the path of a listing. */
+  public static String withoutFinalSlash(String path) {
+    return path.replaceFirst("(?<=[^/])/$", "");
   }
 
   public static String childPath(String parent, String name) {

@@ -89,7 +89,7 @@ public final class SubtreeReader {
       Detail detail,
       Secrets secrets,
       Consumer<RemoteZnode> consumer) {
-    new SubtreeReader(client, RemoteZnode.normalizePath(path), depth, detail, secrets, consumer)
+    new SubtreeReader(client, RemoteZnode.requirePath(path), depth, detail, secrets, consumer)
         .read();
   }
 

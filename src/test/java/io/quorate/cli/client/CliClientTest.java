@@ -75,7 +75,7 @@ class CliClientTest {
   @Test
   void serverUrlMayHavePathPrefix() throws IOException {
     try (var proxy = new MockMember(request -> MockResponse.of(200, "blue"))) {
-      Result read = CliTestBase.runAt(proxy.url() + "/quorate/", "get", "/shop/");
+      Result read = CliTestBase.runAt(proxy.url() + "/quorate/", "get", "/shop");
 
       assertThat(read.out()).isEqualTo("blue");
       assertThat(proxy.requests).containsExactly("GET /quorate/znodes/shop");

@@ -78,16 +78,14 @@ public record QuorateProperties(
             ? Quorate.Connection.fromEnvironment(environment)
             : Quorate.to(url.toArray(String[]::new));
     connection.session(session).timeout(timeout);
-    // Spring binds these variables to the properties too, but does not know their format.
-    boolean isCliUser =
-        usesVariables && password == null && Objects.equals(user, environment.get("QUORATE_USER"));
+    // Spring binds QUORATE_TOKEN and QUORATE_USER to the properties, but does not know their format.
     boolean isCliToken = usesVariables && Objects.equals(token, environment.get("QUORATE_TOKEN"));
     PropertyMapper map = PropertyMapper.get();
     map.from(owner).whenHasText().to(connection::owner);
     map.from(user)
-        .when(name -> !isCliUser)
         .whenHasText()
-        .to(name -> connection.user(name, Objects.requireNonNullElse(password, "")));
+        .as(name -> (password == null ? name : name + ":" + password).split(":", 2))
+        .to(login -> connection.user(login[0], login.length == 2 ? login[1] : ""));
     map.from(token).when(value -> !isCliToken).whenHasText().to(connection::token);
     map.from(sslBundle).whenHasText().to(name -> connection.tls(tls(binder, loader, name, others)));
     binder.bind("quorate.reads", Reads.class).ifBound(connection::reads);

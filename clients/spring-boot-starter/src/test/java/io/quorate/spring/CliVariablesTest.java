@@ -64,6 +64,13 @@ class CliVariablesTest {
   }
 
   @Test
+  void userVariableHasItsPasswordAlsoBesideAUrl() {
+    send(Map.of("QUORATE_USER", "ann:a:b"), Map.of("quorate.url", member.url()));
+
+    assertThat(authorizations).containsExactly(basic("ann:a:b"));
+  }
+
+  @Test
   void urlThatEqualsTheDefaultAlsoOverridesTheVariables() {
     var variables = Map.of("QUORATE_SERVER", member.url());
     Binder binder = binder(variables, Map.of("quorate.url", QuorateProperties.DEFAULT_URL));

@@ -31,6 +31,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -61,40 +62,24 @@ final class TransactionReader {
     this.caller = caller;
   }
 
-  /**
-   * Removes the null fields of the conditions and operations, which generated clients send for
-   * absent ones.
-   *
-   * @throws Problem if a null would erase a value. A script sends one for input that it lacks
-   */
+  /** Removes null fields, which generated clients send for absent ones. */
   static void dropNulls(JsonNode body) {
-    body.path("if").forEach(JsonFields::dropNulls);
-    for (String branch : List.of("then", "else")) {
-      int index = 0;
-      for (JsonNode operation : body.path(branch)) {
-        if (nullValueField(operation) instanceof String field) {
-          throw Problem.badArguments(
-                  "\"" + field + "\" is null; to erase the value, send an empty string")
-              .with("branch", branch)
-              .with("failed", index);
-        }
-        JsonFields.dropNulls(operation);
-        index++;
-      }
-    }
+    Stream.of("if", "then", "else").forEach(list -> body.path(list).forEach(JsonFields::dropNulls));
   }
 
-  /** Returns the null field of an operation that overwrites a value and has no other, or null. */
-  private static @Nullable String nullValueField(JsonNode operation) {
-    List<String> fields = List.of();
-    if (operation.hasNonNull("set") || operation.hasNonNull("upsert")) {
-      fields = List.of("data", "dataBase64");
-    } else if (operation.hasNonNull(KeyOperations.PUT)) {
-      fields = List.of("value", "valueBase64");
+  /** Rejects an operation that would erase a value because it has none. */
+  private static void requireValues(JsonNode operations, String branch) {
+    for (int i = 0; i < operations.size(); i++) {
+      JsonNode operation = operations.get(i);
+      String field = operation.has(KeyOperations.PUT) ? "value" : "data";
+      boolean overwrites = Stream.of("set", "upsert", KeyOperations.PUT).anyMatch(operation::has);
+      if (overwrites && !operation.has(field) && !operation.has(field + "Base64")) {
+        throw Problem.badArguments(
+                "\"" + field + "\" is null or missing; to erase the value, send an empty string")
+            .with("branch", branch)
+            .with("failed", i);
+      }
     }
-    return fields.stream().anyMatch(operation::hasNonNull)
-        ? null
-        : fields.stream().filter(operation::has).findFirst().orElse(null);
   }
 
   /**
@@ -123,6 +108,8 @@ final class TransactionReader {
             keyElements(body.then(), KeyOperations::isOperation),
             keyElements(body.otherwise(), KeyOperations::isOperation),
             MAX_OPERATIONS);
+    requireValues(body.then(), "then");
+    requireValues(body.otherwise(), "else");
     return keys.equals(Txn.of()) ? znodes : new Command.Joint(znodes, keys);
   }
 

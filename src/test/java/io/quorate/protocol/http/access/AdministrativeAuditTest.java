@@ -40,7 +40,7 @@ class AdministrativeAuditTest {
       server
           .http()
           .with("Content-Type", "application/json")
-          .post("/txn", "{\"dryRun\":true,\"then\":[{\"set\":\"/closed\"}]}");
+          .post("/txn", "{\"dryRun\":true,\"then\":[{\"set\":\"/closed\",\"data\":\"\"}]}");
 
       assertThat(events.stream().map(each -> each.operation() + " " + each.outcome()))
           .contains("POST /txn NOAUTH");

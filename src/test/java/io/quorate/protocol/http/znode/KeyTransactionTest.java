@@ -50,7 +50,8 @@ class KeyTransactionTest extends WebServerTestBase {
 
   @Test
   void failedOperationAbortsKeyAndZnodeChanges() {
-    var znode = transact("{\"then\":[{\"put\":\"no/a\",\"value\":\"1\"},{\"set\":\"/no\"}]}");
+    var znode =
+        transact("{\"then\":[{\"put\":\"no/a\",\"value\":\"1\"},{\"set\":\"/no\",\"data\":\"\"}]}");
     var key =
         transact(
             "{\"then\":[{\"create\":\"/no\"},{\"put\":\"no/a\",\"value\":\"1\",\"lease\":\"5\"}]}");

@@ -69,7 +69,8 @@ class PutLifetimeHttpTest extends ZnodeTestBase {
 
   @Test
   void transactionSetsTheLifetimeOfAnExistingZnodeOnly() {
-    String body = "{\"then\":[{\"set\":\"%s\",\"ttl\":\"1h\"}]}".formatted(path(target));
+    String body =
+        "{\"then\":[{\"set\":\"%s\",\"data\":\"\",\"ttl\":\"1h\"}]}".formatted(path(target));
     assertThat(json().post("/txn", body).code()).isEqualTo("NONODE");
     http().put(target, "");
 
@@ -147,7 +148,7 @@ class PutLifetimeHttpTest extends ZnodeTestBase {
       strings = {
         "{'then':[{'set':'P','version':0,'ttl':'1h','data':'D'}]}",
         "{'then':[{'check':'P','version':0},{'set':'P','ttl':'1h','data':'D'}]}",
-        "{'then':[{'set':'P','version':0},{'set':'P','ttl':'1h','data':'D'}]}",
+        "{'then':[{'set':'P','version':0,'data':''},{'set':'P','ttl':'1h','data':'D'}]}",
         "{'if':[{'path':'P','version':0}],'then':[{'set':'P','ttl':'1h','data':'D'}]}"
       })
   void onlyOneTransactionWinsAVersion(String claim) {

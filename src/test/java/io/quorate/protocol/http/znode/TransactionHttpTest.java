@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -12,6 +13,20 @@ import tools.jackson.databind.JsonNode;
 /** Tests dry runs of transactions, and the operation that replaces an ACL. */
 class TransactionHttpTest extends ZnodeTestBase {
   private static final String READ_ONLY = "[{'scheme':'world','id':'anyone','perms':['read']}]";
+
+  @Test
+  void overwriteWithoutAValueIsRejected() {
+    String target = uniqueTarget();
+    http().put(target, "kept");
+
+    for (String kind : List.of("set", "upsert", "put")) {
+      String body = "{\"then\":[{\"%s\":\"%s\"}]}".formatted(kind, path(target));
+      RawResponse response = http().with("Content-Type", "application/json").post("/txn", body);
+
+      assertThat(response.status()).as(kind).isEqualTo(400);
+    }
+    assertThat(http().get(target).text()).isEqualTo("kept");
+  }
 
   @Test
   void upsertCreatesOrReplaces() {
@@ -32,7 +47,8 @@ class TransactionHttpTest extends ZnodeTestBase {
 
   @Test
   void upsertWithoutItsParentNamesTheRemedy() {
-    String body = "{\"then\":[{\"upsert\":\"%s/a\"}]}".formatted(path(uniqueTarget()));
+    String body =
+        "{\"then\":[{\"upsert\":\"%s/a\",\"data\":\"\"}]}".formatted(path(uniqueTarget()));
 
     RawResponse response = http().post("/txn", body);
 
