@@ -112,8 +112,9 @@ async function authOf(environment, addressLogin) {
 
 /** @param {string} file */
 async function tokenOfFile(file) {
-  const content = await buffer(createReadStream(file, { end: MAX_TOKEN_BYTES })).catch((cause) => {
-    throw new TypeError(`${cause.message}; check ${TOKEN_FILE}`, { cause });
+  // The error is not kept as the cause, because it has the name, which may be a token.
+  const content = await buffer(createReadStream(file, { end: MAX_TOKEN_BYTES })).catch(({ code }) => {
+    throw new TypeError(`${code}; check ${TOKEN_FILE}, which takes a file's name`);
   });
   return parseToken(`the content of ${TOKEN_FILE}`, content);
 }

@@ -1,5 +1,5 @@
 import { X509Certificate, createPrivateKey } from 'node:crypto';
-import { readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 
 const NAMES = ['ca', 'cert', 'key'];
@@ -18,8 +18,8 @@ export class TlsFiles {
       if (tls[name]) {
         throw new TypeError(`tls.${name} and tls.${name}File are both set; keep one of them`);
       }
-      if (String(file).includes('-----BEGIN')) { // An error of the file system would quote the key.
-        throw new TypeError(`tls.${name}File takes the name of a file; pass its content as tls.${name}`);
+      if (!existsSync(file)) { // The name may be a key, which an error of the file system would quote.
+        throw new TypeError(`tls.${name}File takes the name of a file, and none has this one; pass content as tls.${name}`);
       }
       // Symbolic links stay unresolved, because Kubernetes replaces them to update a secret.
       this.#paths[name] = file instanceof URL ? file : resolve(file);

@@ -23,11 +23,11 @@ UNUSABLE = {
     "SERVER=localhost;USER=": "QUORATE_USER is empty",
     "SERVER=localhost;TOKEN=a secret": "QUORATE_TOKEN must be one token",
     "SERVER=localhost;TOKEN=secret;TOKEN_FILE=a": "keep one of them",
-    "SERVER=localhost;TOKEN_FILE=~/missing": "check QUORATE_TOKEN_FILE",
+    "SERVER=localhost;TOKEN_FILE=~/secret": "check QUORATE_TOKEN_FILE",
     "SERVER=localhost;TOKEN_COMMAND=exit 3 #secret": "QUORATE_TOKEN_COMMAND failed with exit status 3",
     "SERVER=localhost;TOKEN_COMMAND=echo a secret": "must be one token",
     "SERVER=https://localhost;KEY=a": "must be set together",
-    "SERVER=https://localhost;TRUSTED=~/missing": "missing'; check QUORATE_TRUSTED",
+    "SERVER=https://localhost;TRUSTED=~/secret": "check QUORATE_TRUSTED",
     "SERVER=https://localhost;TRUSTED=-----BEGIN secret": "not their content",
     "SERVER=https://localhost,localhost;TRUSTED=a": "QUORATE_SERVER has a plaintext address",
 }

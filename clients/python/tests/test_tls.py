@@ -174,5 +174,5 @@ class TlsFilesTest(unittest.TestCase):
     def test_unusable_file_is_named_at_start(self) -> None:
         with self.assertRaisesRegex(ValueError, "second/key must be a PEM certificate and its key"):
             quorate.TlsFiles(self.root / "ca", self.root / "first/cert", self.root / "second/key")
-        with self.assertRaisesRegex(ValueError, "not their content"):
+        with self.assertRaisesRegex(FileNotFoundError, "not their content"):
             quorate.TlsFiles((self.root / "ca").read_text())

@@ -97,8 +97,8 @@ def _token_of_file(file: Path) -> str:
     try:
         with file.open("rb") as stream:
             return _parse_token(f"the content of {_TOKEN_FILE}", stream.read(_MAX_TOKEN_BYTES + 1))
-    except OSError as e:
-        raise ValueError(f"{e}; check {_TOKEN_FILE}") from e
+    except OSError as e:  # It quotes the name, which may be a token.
+        raise ValueError(f"{e.strerror}; check {_TOKEN_FILE}, which takes a file's name") from None
 
 
 def _token_of_command(command: str) -> str:

@@ -26,7 +26,7 @@ class TlsFiles:
     def __init__(self, ca: _FileName = None, cert: _FileName = None, key: _FileName = None) -> None:
         if (cert is None) != (key is None):
             raise ValueError("cert and key must be set together")
-        self._ca, self._cert, self._key = _path(ca), _path(cert), _path(key)
+        self._ca, self._cert, self._key = _path("ca", ca), _path("cert", cert), _path("key", key)
         # One value, because threads replace it without a lock, which a forked child could inherit while it is held.
         self._loaded = (self._read(), self._load())
         self._polled_at = time.monotonic()
@@ -78,10 +78,10 @@ def _default_context() -> ssl.SSLContext:
     return ssl.create_default_context()
 
 
-def _path(name: _FileName) -> Optional[Path]:
+def _path(purpose: str, name: _FileName) -> Optional[Path]:
     """Does not resolve symbolic links, which Kubernetes replaces to update a secret."""
-    if "-----BEGIN" in str(name):  # An OSError would quote the key.
-        raise ValueError("TlsFiles takes the names of files, not their content")
+    if name is not None and not os.path.exists(name):  # The name may be a key, which the system's error would quote.
+        raise FileNotFoundError(f"the {purpose} file does not exist: pass the names of files, not their content")
     return None if name is None else Path(name).absolute()
 
 

@@ -37,6 +37,10 @@ final class TokenLoaders {
   }
 
   static Token fromFile(Path file) {
+    if (!Files.exists(file)) { // the name may be a token
+      throw CliException.failed(
+          "the token file cannot be read: no such file; pass its name, not its content");
+    }
     try (InputStream in = Files.newInputStream(file)) {
       return uncached(parse("the token file " + file, in.readNBytes(MAX_TOKEN_BYTES + 1)));
     } catch (IOException e) {

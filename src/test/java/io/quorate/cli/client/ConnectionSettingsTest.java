@@ -74,11 +74,17 @@ class ConnectionSettingsTest {
 
   /** No shell expands a tilde in a file. */
   @Test
-  void tildeIsExpandedAndMissingFileIsReported() {
-    assertThatThrownBy(() -> of(Map.of(), "trusted=~/no-such-directory/ca.crt"))
-        .hasMessage(
-            ProcessArguments.home()
-                + "/no-such-directory/ca.crt cannot be read: no such file or directory");
+  void tildeIsExpanded() {
+    assertThatThrownBy(() -> of(Map.of(), "trusted=~/."))
+        .hasMessageStartingWith(ProcessArguments.home() + "/. cannot be read");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"trusted=secret", "certificate=secret\nkey=secret", "token-file=secret"})
+  void contentInsteadOfAFileNameIsNotRepeated(String settings) {
+    assertThatThrownBy(() -> of(Map.of(), settings.split("\n")).tokens().orElseThrow().get())
+        .hasMessageContaining("pass its name, not its content")
+        .hasMessageNotContaining("secret");
   }
 
   @ParameterizedTest

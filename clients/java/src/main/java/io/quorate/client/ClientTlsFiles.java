@@ -61,6 +61,9 @@ public final class ClientTlsFiles {
     if (certificate.isPresent() != key.isPresent()) {
       throw new IllegalArgumentException("the certificate and its key must be set together");
     }
+    trusted.ifPresent(file -> requireFile("the CA certificates", file));
+    certificate.ifPresent(file -> requireFile("the certificate", file));
+    key.ifPresent(file -> requireFile("the private key", file));
     return new ClientTlsFiles(
         Stream.of(certificate, key, trusted).flatMap(Optional::stream).toList(),
         contents -> {
@@ -134,6 +137,15 @@ public final class ClientTlsFiles {
       changed.forEach(new PemFiles(contents)::requireComplete);
       loaded = loader.apply(contents);
       loadedContents = contents;
+    }
+  }
+
+  /** Omits the name, which may be a key that was given instead of its file. */
+  private static void requireFile(String purpose, Path file) {
+    if (!Files.exists(file)) {
+      throw new UncheckedIOException(
+          "the file of " + purpose + " cannot be read",
+          new IOException("no such file; pass its name, not its content"));
     }
   }
 

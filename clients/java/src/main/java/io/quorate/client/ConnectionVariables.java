@@ -92,7 +92,11 @@ final class ConnectionVariables {
     Optional<Path> key = path(KEY);
     try {
       return Optional.of(ClientTlsFiles.ofPem(trusted, certificate, key));
-    } catch (UncheckedIOException | IllegalArgumentException e) {
+    } catch (UncheckedIOException e) {
+      throw new IllegalArgumentException(
+          e.getMessage() + "; check " + listed + ": each takes the name of a file, not its content",
+          e);
+    } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(e.getMessage() + "; check " + listed, e);
     }
   }
@@ -111,17 +115,14 @@ final class ConnectionVariables {
   }
 
   private Optional<Path> path(String name) {
-    Optional<String> file = value(name);
-    if (file.filter(text -> text.contains("-----BEGIN")).isPresent()) {
-      throw new IllegalArgumentException(name + " takes the name of a file, not its content");
-    }
-    return file.map(
-        text ->
-            text.startsWith("~/")
-                ? Path.of(
-                    environment.getOrDefault("HOME", System.getProperty("user.home")),
-                    text.substring(2))
-                : Path.of(text));
+    return value(name)
+        .map(
+            text ->
+                text.startsWith("~/")
+                    ? Path.of(
+                        environment.getOrDefault("HOME", System.getProperty("user.home")),
+                        text.substring(2))
+                    : Path.of(text));
   }
 
   private Optional<String> value(String name) {

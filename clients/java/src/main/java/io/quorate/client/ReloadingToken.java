@@ -126,6 +126,10 @@ final class ReloadingToken implements Supplier<String> {
   }
 
   private static String read(Path file) {
+    if (!Files.exists(file)) { // the name may be a token
+      throw new IllegalArgumentException(
+          "no such file; check " + TOKEN_FILE + ", which takes its name, not its content");
+    }
     try (InputStream in = Files.newInputStream(file)) {
       return parse("the content of " + TOKEN_FILE, in.readNBytes(MAX_TOKEN_BYTES + 1));
     } catch (IOException e) {
