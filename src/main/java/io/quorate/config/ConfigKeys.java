@@ -205,7 +205,7 @@ public final class ConfigKeys {
           "quorate.query.timeout",
           "10s",
           duration("10ms", "10m"),
-          "Maximum time that a SQL query (`/query`) runs, without its waits for other work");
+          "Maximum time that a SQL query (`/query`) runs, including its waits for other work");
 
   static final ConfigKey<Integer> QUERY_ROWS =
       define(

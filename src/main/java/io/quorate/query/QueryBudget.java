@@ -28,15 +28,14 @@ final class QueryBudget {
   private final QueryLimits limits;
   private final LongPredicate mayContinue;
   private final LongSupplier nanoTime;
-  private long deadlineNanos;
+  private final long deadlineNanos;
   private long workUntilCheck = WORK_PER_CHECK;
   private long sliceEndNanos;
   private long retainedBytes;
   private long transientBytes;
 
   /**
-   * @param mayContinue is given the bytes in use; false if the query's state must be freed. It may
-   *     wait for other work, which does not count towards the timeout
+   * @param mayContinue is given the bytes in use; false if the query's state must be freed
    */
   QueryBudget(QueryLimits limits, LongPredicate mayContinue, LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
@@ -78,7 +77,7 @@ final class QueryBudget {
             "this query's snapshot or memory was released because of too many concurrent"
                 + " writes or requests; retry with a narrower query");
       }
-      deadlineNanos += nanoTime.getAsLong() - now;
+
       LockSupport.parkNanos(PARK_NANOS);
       sliceEndNanos = nanoTime.getAsLong() + TIME_SLICE_NANOS;
     }

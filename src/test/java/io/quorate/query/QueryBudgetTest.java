@@ -1,6 +1,5 @@
 package io.quorate.query;
 
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quorate.query.syntax.QueryException;
@@ -13,16 +12,15 @@ class QueryBudgetTest {
 
   private final AtomicLong nowNanos = new AtomicLong();
 
-  /** Otherwise all queries of a burst would time out, although each fits the timeout. */
+  /** Otherwise N slow queries would hold their memory for N timeouts. */
   @Test
-  void waitsForOtherQueriesDoNotCountTowardsTheTimeout() {
+  void waitsForOtherQueriesCountTowardsTheTimeout() {
     var limits = new QueryLimits(Duration.ofSeconds(3), 1, 1);
     var budget =
         new QueryBudget(limits, bytes -> nowNanos.addAndGet(7 * SECOND_NANOS) > 0, nowNanos::get);
 
     runForOneSecond(budget);
 
-    assertThatCode(() -> runForOneSecond(budget)).doesNotThrowAnyException();
     assertThatThrownBy(() -> runForOneSecond(budget))
         .isInstanceOf(QueryException.class)
         .hasMessageContaining("timed out");

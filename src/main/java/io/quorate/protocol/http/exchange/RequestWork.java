@@ -7,6 +7,7 @@ import io.quorate.server.overload.ClientMemory.Kind;
 import io.quorate.server.overload.Work;
 import io.quorate.server.overload.WorkAdmission;
 import io.quorate.server.overload.WorkRejectedException;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +66,11 @@ public final class RequestWork {
       current.upperBoundBytes += addedBytes;
       current.add(addedBytes);
     }
+  }
+
+  /** Returns the work of the current request, for a thread that its handler waits for. */
+  public static Work current() {
+    return Objects.requireNonNull(CURRENT.get()).work();
   }
 
   /** Runs a task whose result retains little, and releases what it has reserved. */

@@ -91,7 +91,8 @@ class QueryController implements QueryApi {
         executor.execute(
             query,
             new QuerySource(view, Instant.now(), clusterTables.forCaller(request), services),
-            caller);
+            caller,
+            request);
     Response response = Response.of(200).zxid(view.zxid());
     if (!isCsv) {
       return response.stream(

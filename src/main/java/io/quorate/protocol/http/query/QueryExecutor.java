@@ -2,6 +2,8 @@ package io.quorate.protocol.http.query;
 
 import io.quorate.config.MemberConfiguration;
 import io.quorate.config.QueryConfiguration;
+import io.quorate.protocol.http.connection.ApiRequest;
+import io.quorate.protocol.http.connection.RequestParking;
 import io.quorate.protocol.http.connection.RequestThread;
 import io.quorate.protocol.http.exchange.HttpCaller;
 import io.quorate.protocol.http.exchange.Problem;
@@ -16,8 +18,11 @@ import io.quorate.query.syntax.QueryException;
 import io.quorate.server.history.PinnedStates;
 import io.quorate.server.overload.ClientMemory;
 import io.quorate.server.overload.ClientMemoryBudget;
+import io.quorate.server.overload.Work;
 import io.quorate.server.overload.WorkAdmission;
+import io.quorate.server.overload.WorkRejectedException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongPredicate;
 import org.springframework.stereotype.Component;
 
@@ -30,40 +35,46 @@ class QueryExecutor {
   /** The memory limit of a query is 1/16 of the heap. */
   private static final int HEAP_DIVISOR = 16;
 
+  /** Covers the syntax tree and the growth between two reservations, and so limits the threads. */
+  private static final long INITIAL_BYTES = 2 << 20;
+
+  private final RequestParking parking;
   private final PinnedStates pinnedStates;
   private final ClientMemory memory;
   private final QueryConfiguration settings;
 
   QueryExecutor(
+      RequestParking parking,
       PinnedStates pinnedStates,
       ClientMemoryBudget memoryBudget,
       MemberConfiguration configuration) {
+    this.parking = parking;
     this.pinnedStates = pinnedStates;
     this.memory = memoryBudget.memory();
     this.settings = configuration.query();
   }
 
-  /** Reserves the whole memory limit of a query, so that a running one never waits for memory. */
+  /** Must precede {@link #execute}, which reserves more memory as the query grows. */
   void admit() {
-    RequestWork.reserve(maxQueryBytes());
-  }
-
-  private long maxQueryBytes() {
-    return memory.heapBytes() / HEAP_DIVISOR;
+    RequestWork.reserve(INITIAL_BYTES);
   }
 
   /**
    * Runs an {@linkplain #admit admitted} query against a pinned state. The pin may be revoked if
-   * too much is written while the query runs.
+   * too much is written while the query runs. The query ends when its client leaves.
    */
-  Result execute(Query query, QuerySource source, HttpCaller caller) {
+  Result execute(Query query, QuerySource source, HttpCaller caller, ApiRequest request) {
+    Work work = RequestWork.current();
+    var isAbandoned = new AtomicBoolean();
     var result = new CompletableFuture<Result>();
-    var limits = new QueryLimits(settings.timeout(), settings.maxRows(), maxQueryBytes());
+    var limits =
+        new QueryLimits(settings.timeout(), settings.maxRows(), memory.heapBytes() / HEAP_DIVISOR);
     try (PinnedStates.Pin pin = pinnedStates.pin(source.view())) {
       LongPredicate mayContinue =
           usedBytes -> {
+            work.reserve(Math.max(0, INITIAL_BYTES + usedBytes - work.bytes()));
             WorkAdmission.yieldCpu();
-            return pin.access().isPresent();
+            return !isAbandoned.get() && pin.access().isPresent();
           };
       var thread =
           new Thread(
@@ -74,6 +85,8 @@ class QueryExecutor {
                       WorkAdmission.compute(() -> query.execute(source, limits, mayContinue)));
                 } catch (QueryException e) {
                   result.completeExceptionally(toProblem(e, caller));
+                } catch (WorkRejectedException e) {
+                  result.completeExceptionally(Problems.of(e));
                 } catch (RuntimeException | Error e) {
                   result.completeExceptionally(e);
                 }
@@ -82,6 +95,7 @@ class QueryExecutor {
               Query.STACK_BYTES);
       thread.setDaemon(true);
       thread.start();
+      isAbandoned.set(!parking.awaitWhileConnected(request, result));
       Result completed = RequestThread.await(result);
       if (completed.historyGap() != null) {
         RequestWarnings.add(completed.historyGap());
