@@ -80,8 +80,9 @@ final class Functions {
     register("%", 2, 2, SqlType.DOUBLE, (a, b) -> arithmetic(a[0], a[1], '%'));
 
     register("date_trunc", 2, 2, SqlType.TIMESTAMP, Functions::dateTrunc);
-    register("->", 2, 2, SqlType.JSON, Functions::jsonGet);
-    register("->>", 2, 2, SqlType.TEXT, (a, b) -> SqlValues.toText(jsonGet(a, b)));
+    register("->", 2, 2, SqlType.JSON, (a, b) -> jsonGet(a, b, /* asText= */ false));
+    register(
+        "->>", 2, 2, SqlType.TEXT, (a, b) -> SqlValues.toText(jsonGet(a, b, /* asText= */ true)));
     register("json_value", 2, 2, SqlType.JSON, Functions::jsonPath);
     REGISTRY.put(
         "nullif", new Function(2, 2, false, null, (a, b) -> areEqual(a[0], a[1]) ? null : a[0]));
@@ -354,13 +355,14 @@ final class Functions {
 
   // JSON functions
 
-  private static @Nullable Object jsonGet(@Nullable Object[] a, QueryBudget budget) {
+  private static @Nullable Object jsonGet(
+      @Nullable Object[] a, QueryBudget budget, boolean asText) {
     Object value = a[0] instanceof String text ? JsonDocument.parse(text(text, budget)) : a[0];
     if (!(value instanceof JsonDocument document) || a[1] == null) {
       return null;
     }
     budget.chargeWork(document.text().length());
-    return document.get(a[1]);
+    return document.get(a[1], asText);
   }
 
   /** Evaluates a path of field names and array indexes, such as {@code $.servers[0].port}. */
@@ -370,7 +372,7 @@ final class Functions {
     for (String step : path.replace("[", ".").replace("]", "").split("\\.")) {
       if (!step.equals("$") && !step.isEmpty()) {
         Object key = SqlValues.parseNumber(step) instanceof Long index ? index : step;
-        value = jsonGet(new @Nullable Object[] {value, key}, budget);
+        value = jsonGet(new @Nullable Object[] {value, key}, budget, /* asText= */ false);
       }
     }
     return value;

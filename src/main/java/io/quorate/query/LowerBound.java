@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The lower bound of time or zxid that the conditions of a SELECT put on a table whose oldest rows
@@ -38,11 +39,30 @@ final class LowerBound {
   private final Supplier<Reach> reach;
   private boolean exists;
 
-  LowerBound(QueryCompiler compiler, Scope scope, TableBinding table, List<Expr> conjuncts) {
+  LowerBound(
+      QueryCompiler compiler,
+      Scope scope,
+      TableBinding table,
+      List<Expr> conjuncts,
+      @Nullable Expr having) {
     this.compiler = compiler;
     this.scope = scope;
     this.table = table;
-    this.reach = allOf(compileEach(conjuncts, false));
+    Supplier<Reach> ofRows = allOf(compileEach(conjuncts, false));
+    Supplier<Reach> ofGroups = having == null ? NONE : compile(withoutExtremes(having), false);
+    // A retained group may still lack the rows that WHERE asks for.
+    this.reach = () -> ofRows.get() == Reach.UNBOUNDED ? ofGroups.get() : ofRows.get();
+  }
+
+  /** A bound on the newest or oldest row of a group is one on its rows. */
+  private static Expr withoutExtremes(Expr expr) {
+    if (!(expr instanceof Call call)) {
+      return expr;
+    }
+    List<Expr> arguments = call.arguments().stream().map(LowerBound::withoutExtremes).toList();
+    return List.of("min", "max").contains(call.function()) && arguments.size() == 1
+        ? arguments.getFirst()
+        : new Call(call.function(), arguments, call.distinct());
   }
 
   boolean exists() {
@@ -102,7 +122,8 @@ final class LowerBound {
   private Supplier<Reach> comparison(Expr operand, String operator, Expr limit) {
     int trend = trendOf(operand);
     String rising = trend < 0 ? NestedLoopJoin.commute(operator) : operator;
-    if (trend == 0 || rising.startsWith("<")) {
+    boolean isAggregate = GroupBy.containsAggregate(operand) || GroupBy.containsAggregate(limit);
+    if (trend == 0 || rising.startsWith("<") || isAggregate) {
       return NONE;
     }
     scope.resetReferences();

@@ -94,7 +94,8 @@ final class NestedLoopJoin {
     }
     select.where().forEach(this::addWherePredicate);
     for (JoinStep step : steps) {
-      lowerBounds.add(new LowerBound(compiler, scope, step.table, conditionsOn(step, select)));
+      lowerBounds.add(
+          new LowerBound(compiler, scope, step.table, conditionsOn(step, select), select.having()));
     }
   }
 

@@ -113,6 +113,10 @@ class HistoryGapTest {
         "SELECT 1 FROM znodes z LEFT JOIN changes c ON c.path = z.path AND c.zxid > ?",
         "SELECT 1 FROM znodes z LEFT JOIN changes c ON c.path = z.path WHERE c.zxid > ?",
         "SELECT 1 FROM changes c JOIN znodes z ON c.path = z.path AND c.zxid > ?",
+        "SELECT zxid FROM changes GROUP BY zxid HAVING zxid > ?",
+        "SELECT path FROM changes GROUP BY path HAVING max(zxid) > ? AND count(*) > 0",
+        "SELECT path FROM changes WHERE zxid > ? GROUP BY path HAVING max(zxid) > 8",
+        "SELECT path FROM changes WHERE zxid > ? GROUP BY path HAVING max(zxid) > count(*)",
         "SELECT 1 FROM (SELECT ? AS since) s JOIN changes c ON c.zxid > s.since"
       })
   void boundIsFoundInSubqueriesAndJoins(String sql) {

@@ -336,4 +336,11 @@ class QueryTest {
             () -> fixture.execute(List.of(), fewBytes, "SELECT text FROM znodes ORDER BY path"))
         .hasFieldOrPropertyWithValue("reason", Reason.TOO_LARGE);
   }
+
+  @Test
+  void textOfAJsonIntegerHasAllItsDigits() {
+    assertThat(
+            new QueryFixture().rows("SELECT '{\"a\":{\"id\":12345678901234567890}}'->'a'->>'id'"))
+        .containsExactly("[12345678901234567890]");
+  }
 }

@@ -56,9 +56,10 @@ public record JsonDocument(String text) {
   /**
    * Returns a field of an object, or an element of an array by its 0-based index.
    *
+   * @param asText whether to return an integer as its digits, which a Long may not hold
    * @return null if it does not exist
    */
-  public @Nullable Object get(Object key) {
+  public @Nullable Object get(Object key, boolean asText) {
     try (JsonParser in = JSON.createParser(text)) {
       if (in.nextToken() == JsonToken.START_OBJECT) {
         String fieldName = key.toString();
@@ -66,7 +67,7 @@ public record JsonDocument(String text) {
           boolean found = in.currentName().equals(fieldName);
           in.nextToken();
           if (found) {
-            return value(in);
+            return value(in, asText);
           }
           in.skipChildren();
         }
@@ -75,7 +76,7 @@ public record JsonDocument(String text) {
       long remaining = key instanceof Long index ? index : -1;
       while (in.nextToken() != JsonToken.END_ARRAY) {
         if (remaining-- == 0) {
-          return value(in);
+          return value(in, asText);
         }
         in.skipChildren();
       }
@@ -83,10 +84,11 @@ public record JsonDocument(String text) {
     }
   }
 
-  private static @Nullable Object value(JsonParser in) {
+  private static @Nullable Object value(JsonParser in, boolean asText) {
     return switch (in.currentToken()) {
       case VALUE_STRING -> in.getString();
-      case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> SqlValues.parseNumber(in.getString());
+      case VALUE_NUMBER_INT -> asText ? in.getString() : SqlValues.parseNumber(in.getString());
+      case VALUE_NUMBER_FLOAT -> SqlValues.parseNumber(in.getString());
       case VALUE_TRUE -> true;
       case VALUE_FALSE -> false;
       case START_OBJECT, START_ARRAY -> {
