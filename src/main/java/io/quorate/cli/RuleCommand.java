@@ -414,7 +414,7 @@ final class RuleCommand extends CliCommand {
   }
 
   private void show(Iterable<JsonNode> ruleSets) {
-    ruleSets.forEach(this::warnOfUnlimitedVersions);
+
     if (cli.isJson()) {
       ruleSets.forEach(printer()::json);
       return;
@@ -458,19 +458,6 @@ final class RuleCommand extends CliCommand {
     if (!teams.isEmpty()) {
       printer().line("");
       printer().table(List.of("SCOPE", "TEAM"), teams);
-    }
-  }
-
-  private void warnOfUnlimitedVersions(JsonNode set) {
-    boolean keepsVersions =
-        set.path("rules").valueStream().anyMatch(rule -> rule.path("keepVersions").asInt(0) > 0);
-    if (keepsVersions
-        && !QuotaReport.of(List.of(set)).isEmpty()
-        && QuotaReport.limitOf(set, "maxKeptBytes").isEmpty()) {
-      warn(
-          QuotaReport.scopeOf(set)
-              + " has a quota and keepVersions, but no maxKeptBytes: kept versions do not count"
-              + " against the quota, and can fill the cluster; limit them with --max-kept-bytes");
     }
   }
 

@@ -4,6 +4,7 @@ import io.quorate.state.Command;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.MirroredTree;
 import io.quorate.state.State;
+import io.quorate.state.rules.RuleSet;
 import io.quorate.state.tree.ZPath;
 import io.quorate.state.tree.Znode;
 import io.quorate.state.tree.ZooVector;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * where the previous one stopped. Not thread-safe.
  *
  * <p>An empty container gets a grace period, because a leader election may be briefly without a
- * candidate znode.
+ * candidate znode. Above a quota it gets none, since it takes the reserve of the next one.
  */
 final class Reaper {
   /**
@@ -119,7 +120,14 @@ final class Reaper {
 
     private boolean keepsContainer(ZPath path, Znode node) {
       boolean isInGracePeriod = node.pzxid() > gracePeriodZxid;
-      return isInGracePeriod || isGrantedRoot(path);
+      return (isInGracePeriod && !isAboveQuota(path)) || isGrantedRoot(path);
+    }
+
+    private boolean isAboveQuota(ZPath path) {
+      var sets = new ArrayList<RuleSet>();
+      state.rules().forEachQuota(path, sets::add);
+      return sets.stream()
+          .anyMatch(set -> set.quota().isCountExceededBy(state.quotaUsage().of(set)));
     }
 
     /** A policy grants nothing at its parent, so its clients could not create this znode again. */

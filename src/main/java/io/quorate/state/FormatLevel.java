@@ -228,6 +228,12 @@ public final class FormatLevel {
    */
   public static final int FOLDER_ACLS = 13;
 
+  /** A requeue needs an existing destination. */
+  public static final int EXISTING_DESTINATION = 13;
+
+  /** A quota's {@code maxBytes} is the default of {@code maxKeptBytes}. */
+  public static final int DEFAULT_KEPT_LIMIT = 13;
+
   private FormatLevel() {}
 
   /** Returns the digest function that consistency checks use at {@code level}. */

@@ -4,8 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.state.ClusterSettings;
 import io.quorate.state.Command;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.Precondition;
 import io.quorate.state.Submission;
+import io.quorate.state.rules.Quota;
+import io.quorate.state.rules.Rule;
+import io.quorate.state.rules.RuleScope;
 import io.quorate.state.tree.Acl;
 import io.quorate.state.tree.Bytes;
 import io.quorate.state.tree.Lifetime;
@@ -13,6 +17,7 @@ import io.quorate.state.tree.ZPath;
 import io.quorate.testing.ManualTime;
 import io.quorate.testing.TestServer;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -53,6 +58,36 @@ class ReaperTest {
 
       assertThat(remainingCount(member)).isEqualTo(ZNODES - Reaper.MAX_COMMANDS_PER_ROUND);
     }
+  }
+
+  @Test
+  void emptyContainerGetsNoGracePeriodAboveAQuota() {
+    try (var member = TestServer.start(ClusterSettings.DEFAULT, time)) {
+      member.submit(new Command.RaiseLevel(FormatLevel.NEWEST));
+      for (String team : List.of("/full", "/other")) {
+        ZPath holder = ZPath.of(team + "/lock/holder");
+        member.submit(put(ZPath.of(team), Lifetime.PERSISTENT));
+        member.submit(put(holder.parent(), Lifetime.CONTAINER));
+        member.submit(put(holder, Lifetime.PERSISTENT));
+        member.submit(new Command.Delete(holder, Precondition.NONE));
+      }
+      member.submit(
+          new Command.SetRules(
+              new RuleScope.Subtree(ZPath.of("/full")),
+              List.of(Rule.of(new Quota(1, Quota.UNLIMITED)))));
+
+      for (long endMs = time.monotonicMs() + 2_000; time.monotonicMs() < endMs; ) {
+        tick(member);
+      }
+
+      assertThat(member.coordinator().state().find(ZPath.of("/full/lock"))).isNull();
+      assertThat(member.coordinator().state().find(ZPath.of("/other/lock"))).isNotNull();
+    }
+  }
+
+  private static Command put(ZPath path, Lifetime lifetime) {
+    return new Command.Put(
+        path, Bytes.EMPTY, null, Precondition.NONE, Acl.OPEN, lifetime, Command.Parents.CREATED);
   }
 
   private void tick(TestServer member) {

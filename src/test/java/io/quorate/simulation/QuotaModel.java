@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.Outcome;
 import io.quorate.state.State;
 import io.quorate.state.apply.KeptBytes;
@@ -26,6 +27,10 @@ final class QuotaModel {
   private Quota quota = Quota.NONE;
   private long maxKeptBytes = Quota.UNLIMITED;
   private long keptBytes;
+
+  /** The highest limit of the kept versions since the previous entry, with its default. */
+  private long highestKeptLimit = Quota.UNLIMITED;
+
   private int level;
 
   QuotaModel(Requests requests, RuleScope scope) {
@@ -60,6 +65,7 @@ final class QuotaModel {
           change instanceof Command.SetRules set
               ? set.rules().getLast().maxKeptBytes()
               : Quota.UNLIMITED;
+      highestKeptLimit = Math.max(highestKeptLimit, keptLimit());
       if (maxKeptBytes < keptBytes) {
         requests.trace.count(RareBranch.KEPT_VERSIONS_OVER_LIMIT);
       }
@@ -93,10 +99,19 @@ final class QuotaModel {
     sizes.remove(name);
   }
 
+  private long keptLimit() {
+    boolean hasDefault = level >= FormatLevel.DEFAULT_KEPT_LIMIT && maxKeptBytes == Quota.UNLIMITED;
+    return hasDefault ? quota.maxBytes() : maxKeptBytes;
+  }
+
   void onEntry(State after) {
     level = after.level();
+    long mayKeep = Math.max(keptBytes, highestKeptLimit);
     keptBytes = KeptBytes.of(scope, after);
-    assertThat(keptBytes).as("kept bytes of %s", scope).isLessThanOrEqualTo(maxKeptBytes);
+    highestKeptLimit = keptLimit();
+    assertThat(keptBytes)
+        .as("kept bytes of %s", scope)
+        .isLessThanOrEqualTo(Math.min(maxKeptBytes, mayKeep));
     if (quota.hasLimit()) {
       assertThat(after.quotaUsage().of(Objects.requireNonNull(after.rules().at(scope))))
           .as("usage of %s", scope)

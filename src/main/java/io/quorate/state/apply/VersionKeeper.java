@@ -58,6 +58,9 @@ final class VersionKeeper {
   /** The sets with {@code maxKeptBytes} in whose scope a change was recorded, by version. */
   private final Map<Long, RuleSet> changedLimits = new LinkedHashMap<>();
 
+  /** Likewise, the sets whose quota may be the default of {@code maxKeptBytes}. */
+  private final Map<Long, RuleSet> changedQuotas = new LinkedHashMap<>();
+
   /**
    * @param rules the rules after the command
    */
@@ -76,6 +79,7 @@ final class VersionKeeper {
   void recordZnodes(List<Change> changes, Stamp stamp) {
     for (Change change : changes) {
       rules.forEachKeptLimit(change.path(), this::addChangedLimit);
+      rules.forEachQuota(change.path(), this::addChangedQuota);
       Znode before = change.before();
       Znode after = change.after();
       if (after == null) {
@@ -120,6 +124,7 @@ final class VersionKeeper {
       for (KeyEvent event : revisions.events()) {
         Bytes key = event.key();
         rules.forEachKeptLimit(key, this::addChangedLimit);
+        rules.forEachQuota(key, this::addChangedQuota);
         if (event instanceof KeyEvent.Deleted deleted) {
           keys =
               recordDelete(
@@ -144,6 +149,12 @@ final class VersionKeeper {
     changedLimits.put(set.version(), set);
   }
 
+  private void addChangedQuota(RuleSet set) {
+    if (draft.level >= FormatLevel.DEFAULT_KEPT_LIMIT && !RuleSet.limitsKeptBytes(set.rules())) {
+      changedQuotas.put(set.version(), set);
+    }
+  }
+
   /**
    * Restores {@code maxKeptBytes} after the recorded changes. Versions are dropped in the order in
    * which they were replaced or deleted, not written, so a value that was current for a year is
@@ -154,16 +165,32 @@ final class VersionKeeper {
     changedLimits.values().stream()
         .sorted(INNERMOST_FIRST)
         .forEachOrdered(set -> enforceLimit(set, Integer.MAX_VALUE));
+    changedQuotas.values().stream().sorted(INNERMOST_FIRST).forEachOrdered(this::enforceDefault);
+  }
+
+  /**
+   * Stops the growth beyond {@code maxBytes}, and leaves an earlier excess. A tenant may set its
+   * own quota, so that must not shorten what an enclosing rule keeps.
+   */
+  private void enforceDefault(RuleSet set) {
+    RuleScope scope = set.scope();
+    if (keptBytes(scope) > set.quota().maxBytes() && !rules.keepsVersionsAbove(set)) {
+      long bytesBefore = new VersionKeeper(draft, rules).keptBytes(scope);
+      limit(scope, Math.max(bytesBefore, set.quota().maxBytes()), Integer.MAX_VALUE);
+    }
   }
 
   /** Drops up to {@code maxCount} of the oldest versions, while they exceed the set's limit. */
   void enforceLimit(RuleSet set, int maxCount) {
-    switch (set.scope()) {
+    limit(set.scope(), set.maxKeptBytes(), maxCount);
+  }
+
+  private void limit(RuleScope scope, long maxBytes, int maxCount) {
+    switch (scope) {
       case RuleScope.Subtree(ZPath root) ->
-          znodes =
-              charged(znodes.limitedTo(KeptVersions.rangesOf(root), set.maxKeptBytes(), maxCount));
+          znodes = charged(znodes.limitedTo(KeptVersions.rangesOf(root), maxBytes, maxCount));
       case RuleScope.KeyPrefix(Bytes prefix) ->
-          keys = charged(keys.limitedTo(rangesOf(prefix), set.maxKeptBytes(), maxCount));
+          keys = charged(keys.limitedTo(rangesOf(prefix), maxBytes, maxCount));
     }
   }
 

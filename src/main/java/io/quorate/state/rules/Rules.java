@@ -274,6 +274,14 @@ public final class Rules {
     return enclosing(path).stream().map(Entry::set).filter(RuleSet::keepsVersions).toList();
   }
 
+  /** Whether another set, whose scope encloses that of {@code set}, keeps versions. */
+  public boolean keepsVersionsAbove(RuleSet set) {
+    ScopeIndex index = set.scope() instanceof RuleScope.Subtree ? subtrees : keyPrefixes;
+    return index.enclosing(ScopeIndex.prefixOf(set.scope())).stream()
+        .map(Entry::set)
+        .anyMatch(other -> other.keepsVersions() && !other.scope().equals(set.scope()));
+  }
+
   /** Returns the team of the nearest rule that has one, at {@code scope} or above it. */
   public Optional<String> teamOf(RuleScope scope) {
     ScopeIndex index = scope instanceof RuleScope.Subtree ? subtrees : keyPrefixes;

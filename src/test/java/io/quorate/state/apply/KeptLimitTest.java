@@ -198,6 +198,53 @@ class KeptLimitTest {
     assertThat(past("/shop/b", zxid + 2)).isInstanceOf(Past.Present.class);
   }
 
+  @Test
+  void quotaLimitsTheVersionsOfRulesAtAndBelowIt() {
+    machine.apply(quota(subtree("/team"), 10_000));
+    machine.apply(rule(subtree("/team/results"), 20, Quota.UNLIMITED));
+    var keys = new RuleScope.KeyPrefix(Bytes.utf8("k"));
+    machine.apply(
+        new Command.SetRules(
+            keys, List.of(new Rule(null, null, null, false, 100), Rule.of(new Quota(9, 10_000)))));
+
+    for (int i = 0; i < 50; i++) {
+      machine.apply(put("/team/results/" + i, 1_000));
+      machine.apply(new Command.Delete(ZPath.of("/team/results/" + i), Precondition.NONE));
+      machine.apply(transact(Txn.Put.of(Bytes.utf8("k"), Bytes.wrap(new byte[1_000]))));
+    }
+
+    assertThat(KeptBytes.of(subtree("/team"), machine.state)).isBetween(8_000L, 10_000L);
+    assertThat(KeptBytes.of(keys, machine.state)).isBetween(8_000L, 10_000L);
+  }
+
+  @Test
+  void newQuotaStopsTheGrowthAndDestroysNoMore() {
+    machine.apply(rule(subtree("/team/a"), 100, Quota.UNLIMITED));
+    IntStream.range(0, 20).forEach(i -> machine.apply(put("/team/a", 1_000)));
+    long stored = KeptBytes.of(subtree("/team"), machine.state);
+
+    machine.apply(quota(subtree("/team"), 2_000));
+    IntStream.range(0, 20).forEach(i -> machine.apply(put("/team/a", 1_000)));
+
+    assertThat(KeptBytes.of(subtree("/team"), machine.state))
+        .isEqualTo(stored)
+        .isGreaterThan(19_000);
+  }
+
+  @Test
+  void quotaDoesNotShortenAnEnclosingRule() {
+    machine.apply(rule(subtree("/"), 100, Quota.UNLIMITED));
+    machine.apply(quota(subtree("/team"), 2_000));
+
+    IntStream.range(0, 20).forEach(i -> machine.apply(put("/team/a", 1_000)));
+
+    assertThat(KeptBytes.of(subtree("/team"), machine.state)).isGreaterThan(19_000);
+  }
+
+  private static Command quota(RuleScope scope, long maxBytes) {
+    return new Command.SetRules(scope, List.of(Rule.of(new Quota(Quota.UNLIMITED, maxBytes))));
+  }
+
   private Past<Znode> past(String path, long zxid) {
     VersionStore<Znode> store = machine.state.kept().znodes();
     return store.at(Bytes.utf8(path), zxid, machine.state.find(ZPath.of(path)));
