@@ -9782,7 +9782,7 @@ components:
           description: The source queue. A missing one is empty.
         to:
           type: string
-          description: "The destination queue, which is created if it is missing."
+          description: The destination queue. It must exist.
     RequeueResult:
       type: object
       additionalProperties: true

@@ -25,7 +25,7 @@ final class RequeueCommand extends CliCommand {
       description = "Path of the source queue, such as a dead-letter queue.")
   String source;
 
-  @Parameters(index = "1", paramLabel = "TO", description = "Path of the destination queue.")
+  @Parameters(index = "1", paramLabel = "TO", description = "Path of an existing queue.")
   String destination;
 
   @Mixin WiderAccessOption widerAccess = new WiderAccessOption();

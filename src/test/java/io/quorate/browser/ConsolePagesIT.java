@@ -183,6 +183,7 @@ class ConsolePagesIT extends ConsoleTestBase {
 
   @Test
   void deadLettersAreRequeued() throws Exception {
+    put("/letters", "");
     put("/letters-dead", "maxItems=9\nfrom=/letters");
     send(post("/queues/letters-dead", "undeliverable"));
     open("#/letters-dead");

@@ -315,6 +315,7 @@ class ExitStatusTest extends RecipeTestBase {
     String zxid = set(path + "/a", "1");
     send("POST", "/queues" + path + "/mail", "1");
     send("POST", "/queues" + path + "/mail", "2");
+    send("POST", "/queues" + path + "/retry", "3");
     RawResponse taken = ok(server.http().post("/queues" + path + "/mail?take=1&lease=1h", ""));
     String grants = "[{'who':'world:anyone','perms':['all']},{'who':'group:a','perms':['read']}]";
     send("PUT", "/policies?path=" + path, "{'grants':" + grants + "}");

@@ -17,6 +17,7 @@ class RequeueCommandTest extends RecipeTestBase {
 
   @Test
   void itemsKeepOrderPriorityAndTypeAndGetNewAttempts() {
+    runOk("create", "/order/jobs", "--parents");
     add("/order/dead", "second");
     ok(
         server
@@ -43,6 +44,8 @@ class RequeueCommandTest extends RecipeTestBase {
     for (int i = 0; i < 1_003; i++) {
       server.member.submit(large);
     }
+    runOk("create", "/big/jobs");
+    runOk("create", "/big/other");
     String body = "{'from':'/big/dead','to':'/big/jobs'}";
     JsonNode first = send("POST", "/queue-items/requeue", body).json();
     take("/big/dead");
@@ -60,6 +63,7 @@ class RequeueCommandTest extends RecipeTestBase {
   @Test
   void retryWithTheSameKeyMovesNothingMore() {
     add("/retry/dead", "1");
+    runOk("create", "/retry/jobs");
     RawResponse first = requeueWithKey();
     add("/retry/dead", "2");
 
@@ -94,7 +98,7 @@ class RequeueCommandTest extends RecipeTestBase {
   }
 
   @Test
-  void quotaOfBothQueuesRejectsOnlyANewDestination() {
+  void quotaOfBothQueuesRejectsOnlyADestinationThatIsNoQueue() {
     add("/quota/dead", "12");
     add("/quota/other", "1");
     send("PUT", "/queues/quota/jobs", "{'maxItems':9}");
@@ -102,10 +106,9 @@ class RequeueCommandTest extends RecipeTestBase {
     run("rule", "/quota/small", "--max-count=1", OPERATOR);
     run("rule", "/quota", "--max-count=1", "--max-bytes=1", OPERATOR);
 
-    for (String to : List.of("/quota/small", "/quota/new/a/b", "/quota/other/ready")) {
+    for (String to : List.of("/quota/small", "/quota/other/ready")) {
       assertThat(run("requeue", "/quota/dead", to).err()).as(to).contains("QUOTAEXCEEDED");
     }
-    assertThat(exists("/quota/new")).isFalse();
     assertThat(runOk("requeue", "/quota/dead", "/quota/jobs")).startsWith("moved 1 item ");
   }
 
@@ -124,6 +127,8 @@ class RequeueCommandTest extends RecipeTestBase {
   @Test
   void secretsAndFormatsAreProtected() {
     add("/ruled/dead", "card");
+    runOk("create", "/ruled/json");
+    runOk("create", "/ruled/jobs");
     runOk("rule", "/ruled/json", "--format=json", OPERATOR);
     assertThat(run("requeue", "/ruled/dead", "/ruled/json").err()).contains("INVALIDVALUE");
 
@@ -136,7 +141,9 @@ class RequeueCommandTest extends RecipeTestBase {
     add("/typo/dead", "1");
     set("/typo/value", "1");
 
-    assertThat(run("requeue", "/typo/daed", "/typo/jobs").err()).contains("NONODE");
+    assertThat(run("requeue", "/typo/daed", "/typo/dead").err()).contains("NONODE", "/typo/daed");
+    assertThat(run("requeue", "/typo/dead", "/typo/jobs").err())
+        .contains("NONODE", "quorate create TO");
     assertThat(run("requeue", "/typo/dead", "/typo/dead").err()).contains("another queue");
     assertThat(run("requeue", "/typo/dead", "/typo/value").err()).contains("not a queue");
     for (String folder : List.of("ready", "taken", "delayed/jobs")) {

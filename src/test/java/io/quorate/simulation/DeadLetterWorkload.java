@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quorate.state.Command;
 import io.quorate.state.ErrorCode;
+import io.quorate.state.FormatLevel;
 import io.quorate.state.ItemQueue;
 import io.quorate.state.Outcome;
 import io.quorate.state.Precondition;
@@ -49,6 +50,7 @@ final class DeadLetterWorkload implements Workload {
   private Access queue = Access.ABSENT;
   private Access dead = Access.ABSENT;
   private long zxid;
+  private int level;
 
   /** The zxid since which each dead letter has been ready, by its name. */
   private final Map<String, Long> deadLetters = new TreeMap<>();
@@ -95,12 +97,17 @@ final class DeadLetterWorkload implements Workload {
       secrets.add(set.scope());
     } else if (command instanceof Command.RemoveRules remove && !outcome.isRejection()) {
       secrets.remove(remove.scope());
+    } else if (command instanceof Command.RaiseLevel raise) {
+      level = Math.max(level, raise.level());
     }
     if (!owns(command)) {
       return;
     }
     switch (command) {
       case Command.AddItem add -> onUsed(submission.author());
+      case Command.Requeue requeue
+          when queue == Access.ABSENT && level >= FormatLevel.EXISTING_DESTINATION ->
+          Requests.checkError(requeue, outcome, ErrorCode.NONODE);
       case Command.Requeue requeue -> onRequeue(requeue, outcome);
       case Command.SetQueue set when wouldUnmask() ->
           Requests.checkError(set, outcome, ErrorCode.CONFLICT);
@@ -166,6 +173,7 @@ final class DeadLetterWorkload implements Workload {
   @Override
   public void onEntry(State after) {
     zxid = after.zxid();
+    level = after.level();
     assertThat(ItemQueue.count(after.tree(), ItemQueue.readyFolder(DEAD)))
         .as("dead letters")
         .isEqualTo(deadLetters.size());

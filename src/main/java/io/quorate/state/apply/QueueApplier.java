@@ -425,6 +425,14 @@ final class QueueApplier {
           destination,
           "the destination must be another queue than " + source + ", and outside its items");
     }
+    if (context.level() >= FormatLevel.EXISTING_DESTINATION && context.find(destination) == null) {
+      return Rejected.of(
+          ErrorCode.NONODE,
+          destination,
+          "queue "
+              + destination
+              + " does not exist; for a new or idle queue, first run \"quorate create TO\"");
+    }
     for (ZPath queue : List.of(source, destination)) {
       if (context.find(queue) instanceof Znode node
           && node.dataLength() > 0

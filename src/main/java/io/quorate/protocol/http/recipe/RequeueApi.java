@@ -35,8 +35,7 @@ interface RequeueApi {
   @Schema(name = "RequeueRequest")
   record RequeueRequest(
       @Schema(description = "The source queue. A missing one is empty.") String from,
-      @Schema(description = "The destination queue, which is created if it is missing.")
-          String to) {}
+      @Schema(description = "The destination queue. It must exist.") String to) {}
 
   @Api.Sample(name = "moved", value = "{\"moved\":3,\"more\":false,\"until\":\"0x2c\"}")
   @Schema(name = "RequeueResult")
