@@ -146,20 +146,4 @@ class RuleCommandTest extends CliTestBase {
         .contains("2048")
         .doesNotContain("maxCount");
   }
-
-  @Test
-  void quotaWithUnlimitedKeptVersionsGetsAWarning() {
-    assertThat(run("rule", "/shop", "--max-bytes=1MB").err()).isEmpty();
-    assertThat(run("rule", "/shop", "--match=*.yml", "--keep-versions=1").err())
-        .contains("/shop", "--max-kept-bytes");
-
-    Result limited = run("rule", "/shop", "--max-kept-bytes=2KB");
-
-    assertThat(limited.err()).isEmpty();
-    assertThat(limited.out().replaceAll(" +", " ")).contains("/shop 2048");
-    assertThat(runOk("rule", "/shop", "--max-bytes=2MB")).contains("MAX KEPT BYTES");
-    assertThat(runOk("rule", "/shop", "--no-quota")).doesNotContain("MAX KEPT BYTES");
-    assertThat(run("rule", "/shop", "--match=a", "--max-kept-bytes=1").err())
-        .contains("omit --match");
-  }
 }

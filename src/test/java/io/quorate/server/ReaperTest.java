@@ -76,12 +76,10 @@ class ReaperTest {
               new RuleScope.Subtree(ZPath.of("/full")),
               List.of(Rule.of(new Quota(1, Quota.UNLIMITED)))));
 
-      for (long endMs = time.monotonicMs() + 2_000; time.monotonicMs() < endMs; ) {
-        tick(member);
-      }
+      var reaper = new Reaper(time, Duration.ofMinutes(1));
 
-      assertThat(member.coordinator().state().find(ZPath.of("/full/lock"))).isNull();
-      assertThat(member.coordinator().state().find(ZPath.of("/other/lock"))).isNotNull();
+      assertThat(reaper.findExpired(member.coordinator().state()))
+          .containsExactly(new Command.Reap(ZPath.of("/full/lock")));
     }
   }
 

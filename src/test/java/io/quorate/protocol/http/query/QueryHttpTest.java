@@ -1,11 +1,16 @@
 package io.quorate.protocol.http.query;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.quorate.protocol.http.RawHttpClient;
 import io.quorate.protocol.http.RawHttpClient.RawResponse;
 import io.quorate.protocol.http.WebServer;
 import io.quorate.state.ClusterSettings;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
@@ -154,6 +159,24 @@ class QueryHttpTest {
       assertThat(query(guarded.http().as("admin:secret"), "SELECT role FROM members").status())
           .isEqualTo(200);
     }
+  }
+
+  @Test
+  void queryEndsWhenItsClientLeaves() throws IOException {
+    String slow = "SELECT count(*) FROM znodes a, znodes b, znodes c, znodes d, znodes e, znodes f";
+    try (WebServer patient = startWithQueryTimeout("10m")) {
+      try (var socket = new Socket(InetAddress.getLoopbackAddress(), patient.port)) {
+        patient.http().write(socket, "POST", "/query", slow.getBytes(StandardCharsets.UTF_8));
+        await().until(QueryHttpTest::isQueryRunning);
+      }
+
+      await().until(() -> !isQueryRunning());
+    }
+  }
+
+  private static boolean isQueryRunning() {
+    return Thread.getAllStackTraces().keySet().stream()
+        .anyMatch(thread -> thread.getName().equals("quorate-query"));
   }
 
   @Test
