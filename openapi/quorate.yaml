@@ -12131,7 +12131,7 @@ components:
           format: int64
           description: "The size beyond which the oldest kept versions of the path\
             \ or prefix are dropped, in a rule without match. A size such as \"100MB\"\
-            \ is accepted too."
+            \ is accepted too. Default: maxBytes, unless an enclosing rule keeps versions."
           minimum: 1
         team:
           type: string
@@ -13253,7 +13253,7 @@ components:
           format: int64
           description: "The size beyond which the oldest kept versions of the path\
             \ or prefix are dropped, in a rule without match. A size such as \"100MB\"\
-            \ is accepted too."
+            \ is accepted too. Default: maxBytes, unless an enclosing rule keeps versions."
           minimum: 1
         team:
           type: string

@@ -8800,7 +8800,7 @@ components:
           format: int64
           description: "The size beyond which the oldest kept versions of the path\
             \ or prefix are dropped, in a rule without match. A size such as \"100MB\"\
-            \ is accepted too."
+            \ is accepted too. Default: maxBytes, unless an enclosing rule keeps versions."
           minimum: 1
         team:
           type: string
@@ -9922,7 +9922,7 @@ components:
           format: int64
           description: "The size beyond which the oldest kept versions of the path\
             \ or prefix are dropped, in a rule without match. A size such as \"100MB\"\
-            \ is accepted too."
+            \ is accepted too. Default: maxBytes, unless an enclosing rule keeps versions."
           minimum: 1
         team:
           type: string

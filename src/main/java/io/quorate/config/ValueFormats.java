@@ -221,6 +221,11 @@ final class ValueFormats {
     return ValueFormat.of(
         range,
         (key, text) -> {
+          // A key that is given instead of its file's name must stay out of the log.
+          if (!new File(text.trim()).exists()) {
+            throw new InvalidConfigurationException(
+                key, "…", suggestCorrection(text.trim()).orElse(expected));
+          }
           Path file = path(key, text, expected);
           if (!Files.isReadable(file)) {
             throw new InvalidConfigurationException(key, text, expected);

@@ -35,11 +35,13 @@ public record Query(String sql, List<@Nullable Object> parameters) {
    * Parses, compiles and executes the query on the calling thread, which needs a stack of {@link
    * #STACK_BYTES}.
    *
+   * @param arrivalNanos the {@link System#nanoTime} from which the timeout counts
    * @param mayContinue polled every few milliseconds; false aborts the query
    * @throws QueryException if the query is invalid, is denied, exceeds a limit or is aborted
    */
-  public Result execute(QuerySource source, QueryLimits limits, LongPredicate mayContinue) {
-    var budget = new QueryBudget(limits, mayContinue, System::nanoTime);
+  public Result execute(
+      QuerySource source, QueryLimits limits, long arrivalNanos, LongPredicate mayContinue) {
+    var budget = new QueryBudget(limits, arrivalNanos, mayContinue, System::nanoTime);
     Statement statement = Parser.parse(sql, parameters);
     var compiler = new QueryCompiler(new Tables(source, budget), budget, source.now());
     Relation relation = compiler.compileStatement(statement, null);

@@ -37,13 +37,13 @@ final class QueryBudget {
   /**
    * @param mayContinue is given the bytes in use; false if the query's state must be freed
    */
-  QueryBudget(QueryLimits limits, LongPredicate mayContinue, LongSupplier nanoTime) {
+  QueryBudget(
+      QueryLimits limits, long arrivalNanos, LongPredicate mayContinue, LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
     this.limits = limits;
     this.mayContinue = mayContinue;
-    long now = nanoTime.getAsLong();
-    this.deadlineNanos = now + limits.timeout().toNanos();
-    this.sliceEndNanos = now + TIME_SLICE_NANOS;
+    this.deadlineNanos = arrivalNanos + limits.timeout().toNanos();
+    this.sliceEndNanos = nanoTime.getAsLong() + TIME_SLICE_NANOS;
   }
 
   /** Charges the work for one row. */

@@ -39,7 +39,7 @@ function ruleFields(rule, onRemoved) {
   const keepVersions = el('input', { type: 'text', name: 'keepVersions', inputmode: 'numeric', pattern: '\\d*', title: 'A whole number', placeholder: '0', value: rule.keepVersions || '' });
   const maxBytes = el('input', { type: 'text', name: 'maxBytes', placeholder: 'no limit, or a size such as 100MB', value: rule.maxBytes ?? '', ...PLAIN_TEXT });
   const maxCount = el('input', { type: 'text', name: 'maxCount', inputmode: 'numeric', pattern: '\\d{0,16}', title: 'A whole number', placeholder: 'no limit', value: rule.maxCount ?? '' });
-  const maxKeptBytes = el('input', { type: 'text', name: 'maxKeptBytes', placeholder: 'no limit', value: rule.maxKeptBytes ?? '', ...PLAIN_TEXT });
+  const maxKeptBytes = el('input', { type: 'text', name: 'maxKeptBytes', placeholder: 'the size quota', value: rule.maxKeptBytes ?? '', ...PLAIN_TEXT });
   const team = el('input', { type: 'text', name: 'team', placeholder: 'none, or a public name such as shop', value: rule.team ?? '', ...PLAIN_TEXT });
   const schema = el('textarea', { name: 'schema', rows: rule.schema ? '10' : '3', value: rule.schema, ...PLAIN_TEXT });
   const secret = el('input', { type: 'checkbox', name: 'secret', checked: rule.secret });

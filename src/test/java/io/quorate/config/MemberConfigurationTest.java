@@ -82,6 +82,22 @@ class MemberConfigurationTest {
   }
 
   @Test
+  void keyInsteadOfItsFileNameIsNotRepeated() {
+    var keys =
+        Map.of(
+            "quorate.tls.certificates",
+            "pom.xml",
+            "quorate.tls.key",
+            "-----BEGIN PRIVATE KEY-----\nsecret",
+            "quorate.tls.trusted",
+            "pom.xml");
+
+    assertThatThrownBy(() -> MemberConfiguration.from(new ConfigValues(keys)))
+        .hasMessageContaining("quorate.tls.key")
+        .hasMessageNotContaining("secret");
+  }
+
+  @Test
   void fourLetterWordsAcceptWildcardOrList() {
     String commands = "ruok,srst,crst,dirs,wchc,wchp,wchs";
 

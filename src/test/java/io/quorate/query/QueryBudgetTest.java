@@ -17,7 +17,8 @@ class QueryBudgetTest {
   void waitsForOtherQueriesCountTowardsTheTimeout() {
     var limits = new QueryLimits(Duration.ofSeconds(3), 1, 1);
     var budget =
-        new QueryBudget(limits, bytes -> nowNanos.addAndGet(7 * SECOND_NANOS) > 0, nowNanos::get);
+        new QueryBudget(
+            limits, 0, bytes -> nowNanos.addAndGet(7 * SECOND_NANOS) > 0, nowNanos::get);
 
     runForOneSecond(budget);
 

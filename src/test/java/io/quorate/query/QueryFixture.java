@@ -101,7 +101,7 @@ final class QueryFixture {
               try {
                 result.complete(
                     new Query(sql, Arrays.asList(parameters))
-                        .execute(source, limits, usedBytes -> true));
+                        .execute(source, limits, System.nanoTime(), usedBytes -> true));
               } catch (Throwable e) {
                 result.completeExceptionally(e);
               }

@@ -431,7 +431,7 @@ final class QueueApplier {
           destination,
           "queue "
               + destination
-              + " does not exist; for a new or idle queue, first run \"quorate create TO\"");
+              + " does not exist; for a new or idle queue, create it first: quorate create TO");
     }
     for (ZPath queue : List.of(source, destination)) {
       if (context.find(queue) instanceof Znode node

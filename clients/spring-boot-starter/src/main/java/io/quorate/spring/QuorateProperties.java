@@ -73,19 +73,26 @@ public record QuorateProperties(
       ResourceLoader loader,
       Function<String, SslBundle> others) {
     boolean usesVariables = usesVariables(binder, environment);
-    var connection =
-        usesVariables
-            ? Quorate.Connection.fromEnvironment(environment)
-            : Quorate.to(url.toArray(String[]::new));
-    connection.session(session).timeout(timeout);
-    // Spring binds QUORATE_TOKEN and QUORATE_USER to the properties, but does not know their format.
+    // Spring binds these variables to the properties too, but does not know their format.
+    String login = environment.getOrDefault("QUORATE_USER", "");
+    boolean isCliUser = password == null && login.equals(user) && login.contains(":");
     boolean isCliToken = usesVariables && Objects.equals(token, environment.get("QUORATE_TOKEN"));
+    Quorate.Connection connection;
+    if (usesVariables) {
+      connection = Quorate.Connection.fromEnvironment(environment);
+    } else if (isCliUser) {
+      var variables = Map.of("QUORATE_SERVER", String.join(",", url), "QUORATE_USER", login);
+      connection = Quorate.Connection.fromEnvironment(variables);
+    } else {
+      connection = Quorate.to(url.toArray(String[]::new));
+    }
+    connection.session(session).timeout(timeout);
     PropertyMapper map = PropertyMapper.get();
     map.from(owner).whenHasText().to(connection::owner);
     map.from(user)
+        .when(name -> !isCliUser)
         .whenHasText()
-        .as(name -> (password == null ? name : name + ":" + password).split(":", 2))
-        .to(login -> connection.user(login[0], login.length == 2 ? login[1] : ""));
+        .to(name -> connection.user(name, Objects.requireNonNullElse(password, "")));
     map.from(token).when(value -> !isCliToken).whenHasText().to(connection::token);
     map.from(sslBundle).whenHasText().to(name -> connection.tls(tls(binder, loader, name, others)));
     binder.bind("quorate.reads", Reads.class).ifBound(connection::reads);

@@ -65,7 +65,7 @@ class CliVariablesTest {
 
   @Test
   void userVariableHasItsPasswordAlsoBesideAUrl() {
-    send(Map.of("QUORATE_USER", "ann:a:b"), Map.of("quorate.url", member.url()));
+    send(Map.of("QUORATE_USER", "\"ann:a:b\"\n"), Map.of("quorate.url", member.url()));
 
     assertThat(authorizations).containsExactly(basic("ann:a:b"));
   }

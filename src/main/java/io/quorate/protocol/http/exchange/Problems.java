@@ -131,7 +131,7 @@ public final class Problems {
     return new Problem(429, "THROTTLEDOP", detail).header("Retry-After", SHORT_RETRY_SECONDS);
   }
 
-  public static Problem of(WorkRejectedException rejection) {
+  static Problem of(WorkRejectedException rejection) {
     String detail = String.valueOf(rejection.getMessage());
     return rejection.isTooLarge() ? Problem.tooLarge(detail) : throttled(detail);
   }

@@ -74,6 +74,7 @@ class QueryController implements QueryApi {
   }
 
   private Response run(ApiRequest request, boolean isCsv) {
+    long arrivalNanos = System.nanoTime();
     RequestTarget target = RequestTarget.of(request);
     Query query = parseQuery(request);
     HttpCaller caller = httpAuthenticator.authenticate(request);
@@ -82,17 +83,23 @@ class QueryController implements QueryApi {
     stateReader.state(request, target);
     executor.admit();
     CallerView view = caller.view(stateReader.latestState(request, target)).masking(mask);
-    return execute(query, view, caller, request, isCsv);
+    return execute(query, view, caller, request, arrivalNanos, isCsv);
   }
 
   private Response execute(
-      Query query, CallerView view, HttpCaller caller, ApiRequest request, boolean isCsv) {
+      Query query,
+      CallerView view,
+      HttpCaller caller,
+      ApiRequest request,
+      long arrivalNanos,
+      boolean isCsv) {
     Result result =
         executor.execute(
             query,
             new QuerySource(view, Instant.now(), clusterTables.forCaller(request), services),
             caller,
-            request);
+            request,
+            arrivalNanos);
     Response response = Response.of(200).zxid(view.zxid());
     if (!isCsv) {
       return response.stream(

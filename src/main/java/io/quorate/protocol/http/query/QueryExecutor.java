@@ -20,8 +20,8 @@ import io.quorate.server.overload.ClientMemory;
 import io.quorate.server.overload.ClientMemoryBudget;
 import io.quorate.server.overload.Work;
 import io.quorate.server.overload.WorkAdmission;
-import io.quorate.server.overload.WorkRejectedException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongPredicate;
 import org.springframework.stereotype.Component;
@@ -63,7 +63,8 @@ class QueryExecutor {
    * Runs an {@linkplain #admit admitted} query against a pinned state. The pin may be revoked if
    * too much is written while the query runs. The query ends when its client leaves.
    */
-  Result execute(Query query, QuerySource source, HttpCaller caller, ApiRequest request) {
+  Result execute(
+      Query query, QuerySource source, HttpCaller caller, ApiRequest request, long arrivalNanos) {
     Work work = RequestWork.current();
     var isAbandoned = new AtomicBoolean();
     var result = new CompletableFuture<Result>();
@@ -72,7 +73,12 @@ class QueryExecutor {
     try (PinnedStates.Pin pin = pinnedStates.pin(source.view())) {
       LongPredicate mayContinue =
           usedBytes -> {
-            work.reserve(Math.max(0, INITIAL_BYTES + usedBytes - work.bytes()));
+            // A query that waited for memory would keep the work of all other clients waiting.
+            CompletableFuture<Void> growth =
+                work.reserveAsync(Math.max(0, INITIAL_BYTES + usedBytes - work.bytes()));
+            if (growth.state() != Future.State.SUCCESS) {
+              return false;
+            }
             WorkAdmission.yieldCpu();
             return !isAbandoned.get() && pin.access().isPresent();
           };
@@ -82,11 +88,11 @@ class QueryExecutor {
               () -> {
                 try {
                   result.complete(
-                      WorkAdmission.compute(() -> query.execute(source, limits, mayContinue)));
+                      WorkAdmission.compute(
+                          () -> query.execute(source, limits, arrivalNanos, mayContinue)));
                 } catch (QueryException e) {
                   result.completeExceptionally(toProblem(e, caller));
-                } catch (WorkRejectedException e) {
-                  result.completeExceptionally(Problems.of(e));
+
                 } catch (RuntimeException | Error e) {
                   result.completeExceptionally(e);
                 }

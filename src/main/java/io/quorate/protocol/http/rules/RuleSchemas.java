@@ -26,7 +26,7 @@ public final class RuleSchemas {
   private static final String MAX_COUNT = "Quota on usedCount, in a rule without match.";
   private static final String MAX_KEPT_BYTES =
       "The size beyond which the oldest kept versions of the path or prefix are dropped, in a rule"
-          + " without match. A size such as \"100MB\" is accepted too.";
+          + " without match. A size such as \"100MB\" is accepted too. Default: maxBytes, unless an enclosing rule keeps versions.";
   private static final String TEAM =
       "The public name under which metrics report the queues and quotas of the path or prefix, in a"
           + " rule without match.";
