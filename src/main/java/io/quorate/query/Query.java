@@ -36,7 +36,7 @@ public record Query(String sql, List<@Nullable Object> parameters) {
    * #STACK_BYTES}.
    *
    * @param arrivalNanos the {@link System#nanoTime} from which the timeout counts
-   * @param mayContinue polled every few milliseconds; false aborts the query
+   * @param mayContinue polled every few hundred rows; false aborts the query
    * @throws QueryException if the query is invalid, is denied, exceeds a limit or is aborted
    */
   public Result execute(

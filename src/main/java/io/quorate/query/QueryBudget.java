@@ -70,13 +70,13 @@ final class QueryBudget {
               + " ms (quorate.query.timeout); add a predicate on path, such as path LIKE '/app/%',"
               + " to scan only that subtree");
     }
+    if (!mayContinue.test(retainedBytes + transientBytes)) {
+      throw new QueryException(
+          Reason.STATE_GONE,
+          "this query's snapshot or memory was released because of too many concurrent"
+              + " writes or requests; retry with a narrower query");
+    }
     if (now - sliceEndNanos >= 0) {
-      if (!mayContinue.test(retainedBytes + transientBytes)) {
-        throw new QueryException(
-            Reason.STATE_GONE,
-            "this query's snapshot or memory was released because of too many concurrent"
-                + " writes or requests; retry with a narrower query");
-      }
 
       LockSupport.parkNanos(PARK_NANOS);
       sliceEndNanos = nanoTime.getAsLong() + TIME_SLICE_NANOS;

@@ -31,14 +31,7 @@ class RunCommandTest extends CliTestBase {
     Path copy = dir.resolve("environment");
 
     Result result =
-        run(
-            "run",
-            "/shop/",
-            "--allow=JAVA_OPTS",
-            "--",
-            "cp",
-            "/proc/self/environ",
-            copy.toString());
+        run("run", "/shop", "--allow=JAVA_OPTS", "--", "cp", "/proc/self/environ", copy.toString());
 
     assertThat(Files.readString(copy).split("\0"))
         .contains("DB_URL=$(exit 1) `x` 'a'\nb\n", "POOL_MAX_SIZE=", "PASSWORD=hunter2")

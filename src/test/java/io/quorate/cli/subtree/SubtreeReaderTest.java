@@ -43,7 +43,7 @@ class SubtreeReaderTest {
     var found = new ArrayList<String>();
     SubtreeReader.walk(
         new CliClient(ConnectionSettings.of(member.url(), null, Map.of(), Map.of())),
-        "/big/",
+        "/big",
         SubtreeReader.UNLIMITED_DEPTH,
         SubtreeReader.Detail.VALUES,
         Secrets.MASKED,

@@ -293,6 +293,7 @@ class ClosedClusterTest {
     for (ApiCall call : ZooKeeperCalls.all(zooKeeper.port(), OPERATOR)) {
       checkAudit(call, AuditLog.Protocol.ZOOKEEPER, admin, softly);
     }
+    operator().put("/znodes/alpha-jobs", ""); // the destination of a requeue
     for (ApiCall call : http) {
       checkAudit(call, AuditLog.Protocol.HTTP, admin, softly);
     }

@@ -69,9 +69,6 @@ class HttpMemoryGrowthTest {
           readHistory readService readServiceHealth readTree setAcl setRules watch
           """);
 
-  /** Operations that reserve a fixed limit on their memory before they start. */
-  private static final Set<String> PREPAID = words("query queryCsv");
-
   private final WebServer web =
       WebServer.start(ClusterSettings.DEFAULT, "--quorate.super-digest=" + WebServer.SUPER);
   private final ClientMemory memory = web.bean(ClientMemoryBudget.class).memory();
@@ -109,9 +106,7 @@ class HttpMemoryGrowthTest {
   }
 
   private static boolean passes(String name, MemoryGrowth growth) {
-    if (PREPAID.contains(name)) {
-      return growth.small().chargedBytes() > growth.large().allocatedBytes();
-    }
+
     return STREAMING.contains(name) || growth.unchargedGrowth().isEmpty();
   }
 
@@ -143,6 +138,8 @@ class HttpMemoryGrowthTest {
       case "transact" ->
           json(request, "{'dryRun':true,'then':[{'delete':'/alpha','recursive':true}]}");
       case "restore" -> json(request, "{'path':'/alpha','at':'" + emptyZxid + "','dryRun':true}");
+      case "query", "queryCsv" ->
+          json(request, "{'sql':'SELECT count(DISTINCT path) FROM znodes'}");
       case "diff" -> request.withParameter("from", emptyZxid).withParameter("to", null);
       case "readTree" -> request.withParameter("depth", null);
       case "watch" -> request.withParameter("initial", "snapshot").withParameter("depth", "*");

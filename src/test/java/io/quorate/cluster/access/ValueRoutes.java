@@ -54,7 +54,7 @@ final class ValueRoutes {
           extendLease | PUT /queue-items/lease?$ITEM&lease=0s
           endItem | DELETE /queues?$ITEM
           requeueItems | POST /queue-items/requeue {'from':'/r/dead','to':'/r/queue'}
-          requeueItems | POST /queue-items/requeue {'from':'/r/queue','to':'$ROOT/queue'}
+          requeueItems | POST /queue-items/requeue {'from':'/r/queue','to':'$ROOT'}
           setCounter | PUT /counters/r/counter {'value':$VALUE}
           setCounter | PUT /counters$LIVE/counter {'value':$VALUE}
           add | POST /counters/r/counter {'add':0}
