@@ -99,11 +99,11 @@ export class Watch {
   }
 
   async #begin(path) {
-    const send = (resource, query) => this.#members.send('GET', resource, { query, signal: this.#closed.signal, withinMs: Infinity });
-    const response = await send('/znodes', { path, view: 'stat' }).catch((e) => {
+    const send = (resource, request) => this.#members.send('GET', resource, { ...request, signal: this.#closed.signal, withinMs: Infinity });
+    const response = await send('/znodes', { query: { path, view: 'stat' } }).catch((e) => {
       if (e?.code === 'NOAUTH') {
         // Its descendants may be readable. A member authorizes only a watch without a position.
-        return send('/watch', { path, depth: this.#query.depth, duration: '0s' });
+        return send('/watch', { query: { path, depth: this.#query.depth, duration: '0s' }, needsHttp: true });
       }
       if (e?.code !== 'NONODE' || !e.zxid) {
         throw e;

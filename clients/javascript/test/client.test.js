@@ -138,7 +138,7 @@ test('a watch resumes after its last event when its member fails', async () => {
 });
 
 test('a watch starts on a znode without read permission', async () => {
-  const { q } = await client(() => json(403, { code: 'NOAUTH' }, { 'Quorate-Zxid': '0x5' }));
+  const { q } = await client(({ path }) => json(path === '/watch' ? 200 : 403, { code: 'NOAUTH' }, { 'Quorate-Zxid': '0x5' }));
   const watch = q.watch('/tenants');
 
   await watch.ready;

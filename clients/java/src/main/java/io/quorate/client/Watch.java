@@ -136,7 +136,7 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
       }
       Request emptyWatch =
           Request.of("GET", "/watch?duration=0s").with("path", path).with("depth", scope.depth);
-      return LogPosition.of(cluster.execute(emptyWatch));
+      return LogPosition.of(cluster.execute(emptyWatch.overHttp()));
     }
   }
 
