@@ -135,7 +135,10 @@ public final class Watch implements Iterable<Event>, AutoCloseable {
         throw e;
       }
       Request emptyWatch =
-          Request.of("GET", "/watch?duration=0s").with("path", path).with("depth", scope.depth);
+          Request.of("GET", "/watch")
+              .with("duration", "0s")
+              .with("path", path)
+              .with("depth", scope.depth);
       return LogPosition.of(cluster.execute(emptyWatch.overHttp()));
     }
   }
