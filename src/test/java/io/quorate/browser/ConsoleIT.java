@@ -601,7 +601,6 @@ class ConsoleIT {
 
     browser.await("document.querySelector('#recursive').checkVisibility()");
     browser.run("document.querySelector('#recursive').value = 'true';");
-    browser.screenshot(Path.of("target/acl.png"));
     browser.click("#access-set");
 
     browser.await("document.querySelector('.acl .perm.off')?.textContent === 'write'");
